@@ -36,6 +36,7 @@ RUNS = {
     "event_messages.py": "with messages",
     "health_speed.py --vms 8": "troubled",
     "searches/imperfect_clusters.py --clusters 1 --first 11 --shares 100": "0 went wrong",
+    "idle_speed.py migrate --seconds 0.1": "of a core",
     "import_step.py": "operations",
     "searches/incident_nights.py --nights 3": ", 0 went wrong",
     "incident_speed.py": "times as long",

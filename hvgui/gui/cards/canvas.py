@@ -15,9 +15,10 @@ from hvgui.gui.cards.layout import CardsLayout, PlacedCard, lay_out
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.cards.painting import paint_card, paint_surroundings, paint_tile, repaint_card, tile_face
 from hvgui.gui.cards.picture import ClusterPicture, VmTile
-from hvgui.gui.cards.routes import MAX_BOLD, Route, paint_routes, paint_thin_lines, routes_of
+from hvgui.gui.cards.routes import MAX_BOLD, Route, area_of_dots, paint_routes, paint_thin_lines, routes_of
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.reduced_motion import wants_less_motion
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import tr
 
 MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
@@ -63,6 +64,8 @@ class CardsCanvas(PaintedChart):
         self._flashes: dict[tuple[int, int], float] = {}
         """When each VM arrived on a node."""
         self._dots_seconds = 0.0
+        self._dots_area: QRegion | None = None
+        """Where the dots were last painted, if that is known."""
         self._last_frame = 0.0
         self._is_behind = False
         self._timer = QTimer(self)
@@ -81,7 +84,7 @@ class CardsCanvas(PaintedChart):
             return
         self._seen = places or self._seen
         self._lay_out(picture, places)
-        if self.isVisible() and not wants_less_motion():
+        if is_seen(self) and not wants_less_motion():
             self._begin_moves(before)
             self._begin_flashes(before)
         self._update_timer()
@@ -117,6 +120,7 @@ class CardsCanvas(PaintedChart):
         name_width = partial(text_width, self.inks.small)
         self.placed = lay_out(picture, QSizeF(self.size()), self.inks.line, before, name_width)
         self.routes = routes_of(self.placed, self.inks, before, old_routes)
+        self._dots_area = None
         have_routes_moved = [route.path for route in old_routes] != [route.path for route in self.routes]
         if have_routes_moved or before.size != self.placed.size:
             self._thin_lines = None
@@ -186,7 +190,7 @@ class CardsCanvas(PaintedChart):
 
     def _update_timer(self) -> None:
         is_hurried = bool(self._moves) or self._is_behind
-        if not self.isVisible() or not (is_hurried or self._flashes or self._dots_move):
+        if not is_seen(self) or not (is_hurried or self._flashes or self._dots_move):
             self._timer.stop()
             return
         interval = _FRAME_MS if is_hurried else _DOTS_MS
@@ -197,13 +201,22 @@ class CardsCanvas(PaintedChart):
 
     def _next_frame(self) -> None:
         now = time.monotonic()
+        only_dots_move = not (self._moves or self._flashes or self._is_behind) and len(self.routes) <= MAX_BOLD
+        if only_dots_move and self._dots_area is None:
+            self._dots_area = area_of_dots(self.routes, self._dots_seconds)
         if self._dots_move:
             self._dots_seconds += now - self._last_frame
         self._last_frame, self._is_behind = now, False
         if now - self._moves_began >= MOVE_SECONDS:
             self._moves = {}
         self._flashes = {key: began for key, began in self._flashes.items() if now - began < FLASH_SECONDS}
-        self.update()
+        left_area = self._dots_area
+        if only_dots_move and left_area is not None:
+            self._dots_area = area_of_dots(self.routes, self._dots_seconds)
+            self.update(left_area + self._dots_area)
+        else:
+            self._dots_area = None
+            self.update()
         self._update_timer()
 
     # Qt functions
@@ -223,7 +236,7 @@ class CardsCanvas(PaintedChart):
             self.paint_marks(painter)
         if len(self.routes) > MAX_BOLD:
             painter.drawPixmap(0, 0, self._thin_lines_picture())
-        paint_routes(painter, self.placed, self.routes, self.inks, self._dots_seconds, self.pointed_task)
+        paint_routes(painter, self.placed, self.routes, self.inks, self._dots_seconds, self.pointed_task, sight)
         self.paint_notes(painter)
 
     def _paint_cards(self, painter: QPainter, area: QRectF) -> None:

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 import msgspec
 import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
-from PySide6.QtCore import QLineF, QPointF, QRectF, Qt
-from PySide6.QtGui import QPainter, QPainterPath, QPainterPathStroker, QPen
+from PySide6.QtCore import QLineF, QPointF, QRect, QRectF, Qt
+from PySide6.QtGui import QPainter, QPainterPath, QPainterPathStroker, QPen, QRegion
 
 from hvgui.gui.cards.card_style import CENTER, CardStyle, box, faded, text_width, write
 from hvgui.gui.cards.layout import GAP, PADDING, CardsLayout, PlacedCard
@@ -21,6 +22,8 @@ MAX_BOLD = 12
 _MAX_LABELS = 3
 _DOT_DISTANCE = 56.0
 _DOT_PIXELS_PER_SECOND = 70.0
+_DOT_REACH = 6
+"""How many pixels a dot with its smoothed edge reaches from its center."""
 _CORNER = 14.0
 
 
@@ -245,14 +248,16 @@ def paint_routes(
     inks: CardStyle,
     seconds: float,
     pointed: int | None,
+    sight: QRegion | None = None,
 ) -> None:
     """Paint migrations, except for what `paint_thin_lines` does.
 
-    `seconds` moves the dots. The task `pointed` always shows its label.
+    `seconds` moves the dots. The task `pointed` always shows its label. `sight`: the area that is being painted.
     """
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
     for route in routes:
-        _paint_ends(painter, route, inks, is_small=layout.is_small)
+        if not layout.is_small:
+            _paint_ends(painter, route, inks, sight)
     if len(routes) > MAX_BOLD:
         _paint_thin_dots(painter, routes, inks, seconds)
     for route in routes:
@@ -263,15 +268,13 @@ def paint_routes(
         label = route.label
         if label is None and route.migration.task == pointed:
             label = _label_rect(text, route.path, layout, inks, [])
-        if label is not None:
+        if label is not None and _is_in(sight, label):
             box(painter, label, label.height() / 2, inks.migration if route.migration.is_blackout else inks.accent)
             write(painter, label, text, inks.small_bold, inks.on_accent, CENTER)
 
 
-def _paint_ends(painter: QPainter, route: Route, inks: CardStyle, *, is_small: bool) -> None:
-    if is_small:
-        return
-    if route.target is not None and route.outline is not None:
+def _paint_ends(painter: QPainter, route: Route, inks: CardStyle, sight: QRegion | None) -> None:
+    if route.target is not None and route.outline is not None and _is_in(sight, route.target):
         paint_tile(painter, route.outline, route.target, 0, inks, route.migration.copied_share)
     if not route.migration.is_blackout:
         return
@@ -280,16 +283,34 @@ def _paint_ends(painter: QPainter, route: Route, inks: CardStyle, *, is_small: b
             box(painter, tile_face(rect), 3, faded(inks.migration, 0.35), inks.migration, 2)
 
 
+def _dots_of(route: Route, seconds: float) -> Iterator[QPointF]:
+    along = seconds * _DOT_PIXELS_PER_SECOND % _DOT_DISTANCE
+    while along < route.length:
+        yield route.path.pointAtPercent(route.path.percentAtLength(along))
+        along += _DOT_DISTANCE
+
+
+def area_of_dots(routes: tuple[Route, ...], seconds: float) -> QRegion:
+    """Return what the moving dots of bold lines cover."""
+    area = QRegion()
+    for route in routes:
+        for dot in _dots_of(route, seconds):
+            area += QRect(round(dot.x()) - _DOT_REACH, round(dot.y()) - _DOT_REACH, 2 * _DOT_REACH, 2 * _DOT_REACH)
+    return area
+
+
+def _is_in(sight: QRegion | None, rect: QRectF) -> bool:
+    return sight is None or sight.intersects(rect.toAlignedRect().adjusted(-2, -2, 2, 2))
+
+
 def _paint_bold_line(painter: QPainter, route: Route, inks: CardStyle, seconds: float) -> None:
     color = inks.migration if route.migration.is_blackout else inks.accent
     painter.strokePath(route.path, QPen(faded(inks.card, 0.9), 5))
     painter.strokePath(route.path, QPen(color, 2))
     painter.setPen(QPen(inks.card, 1))
     painter.setBrush(color)
-    along = seconds * _DOT_PIXELS_PER_SECOND % _DOT_DISTANCE
-    while along < route.length:
-        painter.drawEllipse(route.path.pointAtPercent(route.path.percentAtLength(along)), 3.6, 3.6)
-        along += _DOT_DISTANCE
+    for dot in _dots_of(route, seconds):
+        painter.drawEllipse(dot, 3.6, 3.6)
     painter.drawEllipse(route.path.pointAtPercent(1.0), 4.0, 4.0)
     painter.setPen(QPen(color, 1.6))
     painter.setBrush(inks.card)

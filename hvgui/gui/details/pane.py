@@ -29,6 +29,7 @@ from hvgui.gui.model.objects import (
     machine_of,
 )
 from hvgui.gui.model.scheduling.stepwise_import import importing, importing_in_parts
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.object_list import ObjectList
@@ -109,11 +110,11 @@ class DetailsPane(QWidget):
         self.overview = OverviewTab(cluster_view, tab_parent)
         self.overview.hide()
         self._place_color_chooser()
-        self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
+        self.health = HealthTab(context, cluster_view, tab_parent)
         self.health.hide()
         self._forward_selection(self.health)
         self.health.command_wanted.connect(self.command_wanted)
-        self.capacity = CapacityTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
+        self.capacity = CapacityTab(context, cluster_view, tab_parent)
         self.capacity.hide()
         cluster_view.health.changed.connect(self._show_badge)
         # A lab opens on the overview, whichever tab of the cluster was used last.
@@ -137,9 +138,13 @@ class DetailsPane(QWidget):
         self._switch = LazyTab("switch", self._new_switch_tab, tab_parent)
         for widget in (self._summary, self._events, self._own_events, self.happened, self.balancing, self._switch):
             widget.hide()
+        self._connect()
+
+    def _connect(self) -> None:
         self.tabs.currentChanged.connect(self._on_tab_changed)
-        cluster_view.refreshed.connect(self.follow)
-        cluster_view.incident_wanted.connect(self.show_incident)
+        self._cluster_view.refreshed.connect(self.follow)
+        self._cluster_view.measured.connect(self._show_trends)
+        self._cluster_view.incident_wanted.connect(self.show_incident)
 
     @property
     def ref(self) -> Ref:
@@ -281,15 +286,19 @@ class DetailsPane(QWidget):
         if not existing_refs(self._cluster_view.cluster, self.refs):
             self.show_ref(Ref(Kind.CLUSTER))
             return
-        if self._summary.isVisible() and refresh:
+        if is_seen(self._summary) and refresh:
             self.summary.show_ref(self._cluster_view, self._machine)
-        if self._map is not None and self._map.isVisible() and refresh:
+        if self._map is not None and is_seen(self._map) and refresh:
             self._map.refresh()
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
             self.pool.refresh()
         self._show_checkpoint_count()
         if self._snapshots is not None and self._snapshots.isVisible() and self._ref.kind is Kind.VM and refresh:
             self._snapshots.refresh()
+
+    def _show_trends(self) -> None:
+        if is_seen(self._summary) and existing_refs(self._cluster_view.cluster, self.refs):
+            self.summary.show_tiles(self._cluster_view, self._machine)
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -561,7 +570,6 @@ class DetailsPane(QWidget):
     def _place_color_chooser(self) -> None:
         self.tabs.setCornerWidget(self.overview.color_chooser)
         self.overview.color_chooser.hide()
-        QWidget.setTabOrder(self.tabs.tabBar(), self.overview.color_chooser.button)
 
     def _connect_overview(self) -> None:
         self._forward_selection(self.overview)

@@ -85,6 +85,7 @@ class StatusLine(QFrame):
         self._lay_out()
         self._show(None)
         cluster_view.refreshed.connect(self.follow)
+        cluster_view.measured.connect(self._refresh)  # It may count seconds.
         cluster_view.happened_changed.connect(self._refresh)
         cluster_view.incidents.changed.connect(self._refresh)
         cluster_view.bridge.timeline_changed.connect(self._on_timeline)

@@ -71,9 +71,8 @@ class SummaryTab(QScrollArea):
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update all values."""
-        # A lab opens on its overview, and doesn't wait for these.
+        # A lab opens on its overview, and doesn't wait for this.
         from hvgui.gui.details.properties import properties  # noqa: PLC0415
-        from hvgui.gui.details.tiles import tiles, trends  # noqa: PLC0415
 
         sections = self._sections = properties(cluster_view, ref)
         is_other_kind = ref.kind is not self._kind
@@ -99,10 +98,16 @@ class SummaryTab(QScrollArea):
         if self._graphs is not None:
             self._graphs.setFixedHeight(round(_GRAPHS_HEIGHT * text_scale(self)))
             self._graphs.show_ref(ref)
-        if self._tiles is not None:
-            self._tiles.show_tiles(tiles(cluster_view, ref), trends(cluster_view.bridge, ref))
+        self.show_tiles(cluster_view, ref)
         if not self._building.is_busy:
             self._show_values()
+
+    def show_tiles(self, cluster_view: ClusterView, ref: Ref) -> None:
+        """Update only the figures at the top, with their small graphs."""
+        from hvgui.gui.details.tiles import tiles, trends  # noqa: PLC0415  a lab opens on its overview
+
+        if self._tiles is not None:
+            self._tiles.show_tiles(tiles(cluster_view, ref), trends(cluster_view.bridge, ref))
 
     def _show_values(self) -> None:
         values = [value for _, rows in self._sections for _, value in rows]

@@ -468,7 +468,6 @@ class Chart(Graph, QWidget):
         if self.zoom_note is None and is_wanted:
             self.zoom_note = ZoomNote(self.show_all, self, has_clock=self.style_of_chart.clock is Clock.LAB)
             self._layout.addWidget(self.zoom_note)
-            self.setTabOrder(self, self.zoom_note.link)
         if self.zoom_note is None:
             return
         # The lines give up their room before the note takes it, and get it back afterward. Or the window would grow.

@@ -36,6 +36,7 @@ from hvgui.gui.model.labels.remarks import not_checked_detail
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.announcer import is_screen_reader_on
 from hvgui.gui.widgets.copy_powershell import NO_COMMANDS, Copyable
@@ -283,6 +284,7 @@ class JobDialog(GraphDialog, Generic[J]):
     def _on_change(self) -> None:
         """The buttons follow at once, so that a click never meets an outdated one. The graphs can wait."""
         if self._can_show_job:
+            self.job.set_seen(is_seen(self))
             self.show_buttons()
             self.redraw_soon()
 

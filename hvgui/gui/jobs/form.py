@@ -128,7 +128,7 @@ class JobForm(FormPage):
 
     def _on_refresh(self, refresh: Refresh) -> None:
         """The main button stays enabled meanwhile, because in a large lab some VM changes every second."""
-        has_changed = refresh.nodes or refresh.things or (refresh.vms and self.depends_on_vms)
+        has_changed = refresh.nodes or refresh.things or refresh.drift or (refresh.vms and self.depends_on_vms)
         if refresh.replaced:
             self.recheck()
         elif has_changed and self._is_drafting and not self._checking.is_busy:

@@ -63,7 +63,6 @@ class JobGraph(QWidget):
         self.upper_chart.has_time_ruler = False
         self.upper_chart.hide()
         share_time_axis(self.upper_chart, self.chart)
-        self.setTabOrder(self.upper_chart, self.chart)
         self.charts.setLayout(vbox((self.upper_chart, 6), (self.chart, 7), margins=0, spacing=_SPACING))
         self.note = WrappedLabel(parent=self, tone=Ink.MUTED, name="graph note")
         self.space = SpaceBar(self, bar_lines=2.2)
@@ -236,8 +235,6 @@ class JobGraph(QWidget):
         button.setCheckable(True)
         button.setAutoExclusive(True)
         button.setMinimumWidth(_BUTTON_PADDING)
-        # A new widget would come last, after the dialog's own buttons.
-        self.setTabOrder(self.upper_chart.previousInFocusChain() or self, button)
         return button
 
     def select_view(self, name: str) -> None:

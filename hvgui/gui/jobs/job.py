@@ -43,6 +43,7 @@ from hvgui.gui.jobs.sent_harm import SentHarm
 from hvgui.gui.jobs.times import JobTimes
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal
 from hvgui.gui.model.cancellations import cancellation_of
+from hvgui.gui.model.drift import is_only_time
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.job_forecast import JobForecast, SentForecast
 from hvgui.gui.model.steady_times import SteadyTimes
@@ -107,6 +108,8 @@ class Job(QObject, Generic[D]):
         """Whether a dialog shows it."""
         self.is_in_status_line = False
         """Whether the status line reads its answer. A job that is shown in neither place isn't forecast."""
+        self.is_picture_still = False
+        """Whether its dialog shows a draft that looks the same while only the clock moves."""
         self._crash_message = ""
         self.times = JobTimes(bridge)
         self.readings = JobReadings(bridge, self.times)
@@ -158,6 +161,10 @@ class Job(QObject, Generic[D]):
     def can_be_repeated(self) -> bool:
         """Return whether the job's form has anything left to offer after its end."""
         return True
+
+    def set_seen(self, is_seen: bool) -> None:
+        """Say whether its forecasts should follow drift. A job with a forecast of its own adds that."""
+        self.forecast.is_seen = is_seen
 
     def focus_on(self, vm: VmId) -> None:
         """Bring one of its VMs into view. A job that shows one VM at a time overrides this."""
@@ -431,6 +438,7 @@ class Job(QObject, Generic[D]):
     def unwatch(self) -> None:
         """Go on in the background. A draft is discarded."""
         self.is_watched = False
+        self.set_seen(True)
         self.ask_for_forecasts()
         self.sent_harm.follow()
         open_jobs = open_jobs_of(self.bridge)
@@ -504,6 +512,9 @@ class Job(QObject, Generic[D]):
         self.update()
 
     def _on_frame(self, frame: Frame) -> None:
+        is_draft_in_lab = self.phase is JobPhase.DRAFTING and self.bridge.following is None
+        if self.is_picture_still and is_draft_in_lab and is_only_time(frame):
+            return
         for event in frame.events:
             if event.code == "engine-crash":
                 self._crash_message = event.message

@@ -1,7 +1,7 @@
 """The view model of the cluster: the latest state of every object, its incidents, and what has changed.
 
 Tree, tables, headers and panes read from here and update on `refreshed`, at most five times a second. A burst of a
-thousand changes costs each view only one repaint.
+thousand changes costs each view only one repaint. What only drifts is passed on less often: see `drift.py`.
 """
 
 from __future__ import annotations
@@ -35,6 +35,7 @@ from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
 from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.drift import has_only_new_usage, is_drift_due
 from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.model.labels.vms import vm_status
@@ -78,6 +79,7 @@ class Refresh(msgspec.Struct):
     vms: set[VmId] = msgspec.field(default_factory=set)
     """VMs whose record, task or progress has changed."""
     removed_vms: set[VmId] = msgspec.field(default_factory=set)
+    renamed_vms: set[VmId] = msgspec.field(default_factory=set)
     nodes: set[NodeId] = msgspec.field(default_factory=set)
     """Nodes whose record or set of VMs has changed."""
     tasks: set[TaskId] = msgspec.field(default_factory=set)
@@ -86,13 +88,16 @@ class Refresh(msgspec.Struct):
     """Whether storage, volumes, networks, links or the set of servers has changed."""
     metrics: bool = False
     """Whether there are new measurements for nodes and VMs."""
+    is_change: bool = False
+    """Whether a record has changed, or a task has ended. Drift and the progress of a migration don't count."""
+    drift: bool = False
+    """Whether it's time to check again what depends on memory in use or on used space. See `drift.py`."""
     replaced: bool = False
     """Whether another moment or branch is shown. In that case everything is listed as changed."""
 
     def __bool__(self) -> bool:
-        return bool(
-            self.vms or self.removed_vms or self.nodes or self.tasks or self.ended_tasks or self.things or self.metrics
-        )
+        has_objects = self.vms or self.removed_vms or self.nodes or self.tasks or self.ended_tasks
+        return bool(has_objects or self.things or self.metrics or self.drift)
 
 
 class ClusterView(QObject):
@@ -103,6 +108,8 @@ class ClusterView(QObject):
 
     refreshed = Signal(object)
     """Emits a `Refresh`."""
+    measured = Signal()
+    """Emitted for graphs and counters when there are measurements for which `refreshed` isn't due yet."""
     happened_changed = Signal()
     """Emitted when `what_happened` has changed, at most as often as `refreshed`."""
     incident_wanted = Signal(str)
@@ -125,6 +132,10 @@ class ClusterView(QObject):
         self._begin()
         self._new = Refresh()
         self._turns = 0
+        self._has_drifted = False
+        self._withholds_metrics = False
+        self._drift_shown_ns = bridge.time_ns
+        self._changed_ns = bridge.time_ns
         self._account_revision = bridge.account.revision()
         self._timer = SleepingTimer("cluster view refresh", REFRESH_MS, self, self.flush)
         bridge.world_replaced.connect(self._on_world_replaced)
@@ -216,17 +227,16 @@ class ClusterView(QObject):
             self.happened_changed.emit()
 
     def _emit_refresh(self) -> None:
-        if not self._new:
-            return
         refresh = self._new
         self._new = Refresh()
         # Repainting thousands of rows with new measurements is expensive, so it waits for every third refresh.
-        self._turns += 1
+        self._turns += bool(refresh)
         if refresh.metrics and self._turns % _REFRESHES_PER_METRICS:
             refresh.metrics, self._new.metrics = False, True
             self._timer.wake()
-            if not refresh:
-                return
+        self._pace_drift(refresh)
+        if not refresh:
+            return
         if self._has_new_names or refresh.removed_vms:
             self._relabel_namesakes(refresh)
         refresh.vms.intersection_update(self.cluster.vms)
@@ -241,6 +251,32 @@ class ClusterView(QObject):
         if refresh.metrics:
             self._follow_starving(refresh)
         self.refreshed.emit(refresh)
+
+    def _pace_drift(self, refresh: Refresh) -> None:
+        """Withhold what only drifts until it's due, and add what was withheld once it is."""
+        bridge = self.bridge
+        refresh.is_change |= bool(refresh.removed_vms or refresh.nodes or refresh.things or refresh.ended_tasks)
+        if refresh.is_change:
+            self._changed_ns = bridge.time_ns
+        has_drift = refresh.metrics or self._withholds_metrics or self._has_drifted
+        if has_drift and is_drift_due(bridge.pace, bridge.time_ns - self._drift_shown_ns):
+            self._drift_shown_ns = bridge.time_ns
+            refresh.drift = self._has_drifted
+            refresh.metrics |= self._withholds_metrics
+            self._has_drifted = False
+        elif refresh.metrics and self._is_at_rest():
+            refresh.metrics = False
+            self._withholds_metrics = True
+            self.measured.emit()
+        if refresh.metrics:
+            self._withholds_metrics = False
+
+    def _is_at_rest(self) -> bool:
+        """Whoever speeds up a lab or has just changed it is watching the loads. A real cluster is read rarely."""
+        bridge = self.bridge
+        if bridge.following is not None or bridge.pace.wanted_speed != 1.0 or self.cluster.tasks:
+            return False
+        return is_drift_due(bridge.pace, bridge.time_ns - self._changed_ns)
 
     def _follow_starving(self, refresh: Refresh) -> None:
         starving = starving_vms(self.cluster, self.sample)
@@ -262,6 +298,7 @@ class ClusterView(QObject):
         self._new = Refresh(
             vms=set(self.cluster.vms),
             removed_vms=set(before.vms) - set(self.cluster.vms),
+            renamed_vms={vm.id for vm in self.cluster.vms.values() if before.vms.get(vm.id, vm).name != vm.name},
             nodes=set(self.cluster.nodes),
             tasks=set(self.cluster.tasks),
             things=True,
@@ -285,6 +322,8 @@ class ClusterView(QObject):
     def _on_seen_changed(self, is_seen: bool) -> None:
         self._timer.set_interval(REFRESH_MS if is_seen else _UNSEEN_REFRESH_MS)
         if is_seen:
+            self._new.metrics = True  # The views haven't drawn the last ones.
+            self._turns = -1
             self.flush()
 
     def _on_steps_changed(self) -> None:
@@ -299,6 +338,7 @@ class ClusterView(QObject):
             elif isinstance(record, Node):
                 self._note_node(record)
             elif isinstance(record, Task):
+                self._new.is_change = True
                 self._new.tasks.add(record.id)
                 self._new.vms.add(record.vm)
             elif isinstance(record, Volume):
@@ -366,12 +406,16 @@ class ClusterView(QObject):
         self._new.nodes.update({tip.node for tip in before.all} ^ {tip.node for tip in tips.all})
         self._new.things = True
 
+    def _note_drift(self) -> None:
+        self._new.metrics = True
+        self._has_drifted = True
+
     def _note_volume(self, volume: Volume) -> None:
         """Treat growing use of a volume as a measurement, and everything else as a change."""
         before = self._volumes.get(volume.id)
         self._volumes[volume.id] = volume
         if before is not None and replace(before, used_bytes=volume.used_bytes) == volume:
-            self._new.metrics = True
+            self._note_drift()
         else:
             self._new.things = True
 
@@ -381,27 +425,9 @@ class ClusterView(QObject):
         self._drives[drive.key] = drive
         was_read = before is not None and before.free_bytes is not None
         if before is not None and was_read and replace(before, free_bytes=drive.free_bytes) == drive:
-            self._new.metrics = True
+            self._note_drift()
         else:
             self._new.things = True
-
-    def _has_only_new_usage(self, vm: VirtualMachine) -> bool:
-        """Return whether only the memory or disk usage of a VM has changed."""
-        before = self._seen.get(vm.id)
-        self._seen[vm.id] = vm
-        if before is None or before.state is not vm.state or len(before.disks) != len(vm.disks):
-            return False
-        sizes = zip(before.disks, vm.disks, strict=True)
-        if before.disks != vm.disks and any(replace(old, file_bytes=new.file_bytes) != new for old, new in sizes):
-            return False
-        with_new_usage = replace(
-            before,
-            disks=vm.disks,
-            assigned_bytes=vm.assigned_bytes,
-            surplus=vm.surplus,
-            reported=replace(before.reported, peak_demand_bytes=vm.reported.peak_demand_bytes),
-        )
-        return before != vm and with_new_usage == vm
 
     def owners_and_states(self) -> tuple[dict[VmId, NodeId], dict[VmId, VmState]]:
         """Return where each VM is and in which state. This is much quicker than going through the records."""
@@ -422,18 +448,22 @@ class ClusterView(QObject):
         before = self._seen.get(vm.id)
         for node in (vm.owner, self._owners.get(vm.id, vm.owner)):
             self.vm_revisions[node] = self.bridge.revision
-        has_only_new_usage = self._has_only_new_usage(vm)
-        is_quiet_growth = has_only_new_usage and self.bridge.following is None
+        self._seen[vm.id] = vm
+        is_drift = before is not None and has_only_new_usage(before, vm)
+        is_quiet_growth = is_drift and self.bridge.following is None
         if not is_quiet_growth and (before is None or (before.disks, before.adapters) != (vm.disks, vm.adapters)):
             self.vm_devices_version = object()
-        if has_only_new_usage:
-            self._new.metrics = True
+        if is_drift:
+            self._note_drift()
             return
+        self._new.is_change = True
         self._haystacks.pop(vm.id, None)
         self._new.vms.add(vm.id)
         self._has_vm_changed = True
         if before is None or before.name != vm.name:
             self._has_new_names = True
+        if before is not None and before.name != vm.name:
+            self._new.renamed_vms.add(vm.id)
         self._update_duplicates(before, vm)
         state = self._state_of.get(vm.id)
         if state is not vm.state:

@@ -11,13 +11,12 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds
+from hvgui.gui.model.drift import DRIFT_MS
 from hvgui.gui.model.live_query import DEBOUNCE_MS, LiveQuery, no_answer
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion
-
-_RENEW_MS = 2_000
 
 
 class SentForecast(enum.Enum):
@@ -44,6 +43,8 @@ class JobForecast(QObject):
         """The latest answer. It stays while a newer one is calculated, so that the graph doesn't flicker."""
         self.failure = ""
         """Why there is no answer."""
+        self.is_seen = True
+        """False while its dialog is minimized. Time alone then doesn't renew it."""
         self._question: PreviewQuestion | None = None
         self._held_seconds: float | None = None
         self._is_first_question = True
@@ -143,5 +144,5 @@ class JobForecast(QObject):
 
     def _on_frame(self, _frame: object) -> None:
         has_time_passed = abs(self._bridge.time_ns - self._query.asked_ns) >= NANOSECONDS
-        if has_time_passed and not self._query.is_busy:
-            self._query.refresh_in(_RENEW_MS)
+        if has_time_passed and self.is_seen and not self._query.is_busy:
+            self._query.refresh_in(DRIFT_MS)

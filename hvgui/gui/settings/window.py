@@ -278,7 +278,10 @@ class SettingsWindow(SecondaryWindow):
                 page.follow()
             self._update_summaries()
             self.review.check_again()
-        elif refresh.metrics:
+            return
+        if refresh.drift:
+            self.review.check_again()
+        if refresh.metrics:
             # Some lines show what the objects are doing.
             for page in filter(QWidget.isVisible, self.pages.values()):
                 page.refresh()

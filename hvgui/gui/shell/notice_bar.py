@@ -14,6 +14,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.announcer import NewsAnnouncer
 from hvgui.gui.widgets.controls import Label, hbox, selectable, spring, vbox
 from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon
 
@@ -36,6 +37,7 @@ class NoticeBar(QFrame):
         self.setObjectName("notice")
         self.setProperty("role", "notice")
         self._lines: list[str] = []
+        self._news = NewsAnnouncer(self)
         self._icon = ToneIcon(self, pixels=20)
         self._text = selectable(Label(parent=self, name="notice text"))
         self._text.setWordWrap(True)
@@ -68,6 +70,7 @@ class NoticeBar(QFrame):
         self._place()
         self.show()
         self.raise_()
+        self._news.add(text)
         if is_information:
             self._timer.start()
         else:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, cast
 
 from PySide6 import QtGui, QtWidgets
 from PySide6.QtCore import QEvent, QModelIndex, QObject, QPersistentModelIndex, QRect, Qt
-from PySide6.QtGui import QAction, QKeyEvent, QPainter
+from PySide6.QtGui import QAction, QKeyEvent, QPainter, QShowEvent
 from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QMenu, QWidget
 from shiboken6 import isValid
 
@@ -57,6 +57,7 @@ class KeepsFocus(_Window):
     """The first base of every window. A widget that is hidden, disabled or deleted leaves the focus to its container.
 
     Qt would pass it to the next tab stop, such as Undo, which Space would then press. Tab goes on from the container.
+    It follows the reading order, so no window has to set a tab order.
     """
 
     _around_focus: tuple[weakref.ref[QWidget], ...] = ()
@@ -65,10 +66,17 @@ class KeepsFocus(_Window):
     def focusNextPrevChild(self, is_forward: bool, /) -> bool:
         """Qt calls this for Tab, and also for a widget that can't keep the focus."""
         focused = cast("QWidget | None", self.focusWidget())
-        if focused is None or _is_usable(focused) or not self.isVisible():
+        if not self.isVisible():
             return super().focusNextPrevChild(is_forward)
-        self._focus_first_of(_containers_of(focused))
-        return True
+        if focused is not None and not _is_usable(focused):
+            self._focus_first_of(_containers_of(focused))
+            return True
+        from hvgui.gui.style.reading_order import next_tab_stop  # noqa: PLC0415  not before the first paint
+
+        stop = next_tab_stop(self, is_forward=is_forward)
+        if stop is not None:
+            stop.setFocus(Qt.FocusReason.TabFocusReason if is_forward else Qt.FocusReason.BacktabFocusReason)
+        return stop is not None
 
     def changeEvent(self, event: QEvent) -> None:
         """Notice a widget that went while another window was active. Qt would focus the first tab stop."""
@@ -161,6 +169,17 @@ class CommandMenu(QMenu):
     def __init__(self, title: str, parent: QWidget | None) -> None:
         super().__init__(title, parent)
         self.setToolTipsVisible(True)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Have the entries introduced to screen readers again.
+
+        Qt ties an action to the first menu that has shown it, and it is silent once that menu is deleted.
+        """
+        for action in self.actions():
+            entry = cast("QAccessibleInterface | None", QtGui.QAccessible.queryAccessibleInterface(action))
+            if entry is not None:
+                QtGui.QAccessible.deleteAccessibleInterface(QtGui.QAccessible.uniqueId(entry))
+        super().showEvent(event)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         entry = self._next_entry(event.text().casefold()) if event.text().isalnum() else None

@@ -5,6 +5,8 @@ Qt asks the style to polish each widget before it is first drawn, including widg
 
 from __future__ import annotations
 
+from typing import cast
+
 from PySide6.QtCore import QCoreApplication, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt, QTimer
 from PySide6.QtGui import QHelpEvent, QPalette
 from PySide6.QtWidgets import (
@@ -29,10 +31,14 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.gui.style.plain_text import draw_as_text
-from hvgui.gui.style.screen_fit import keep_on_screen, move_on_screen, shrink_to_screen
+from hvgui.gui.style.screen_fit import is_on_wayland, keep_on_screen, move_on_screen, shrink_to_screen
 from hvgui.gui.style.translate import tr
+from hvgui.gui.style.window_edge import give_edge
 
 _NUMBER_MARGIN = 6
+
+_NO_DESCRIPTION = " "
+"""In place of an empty one, Qt would take the placeholder."""
 
 _PAUSE_MS = 600
 _COMPLETE_FIRST = frozenset({QEvent.Type.MouseButtonPress, QEvent.Type.Shortcut, QEvent.Type.WindowDeactivate})
@@ -50,12 +56,16 @@ class ApplicationStyle(QProxyStyle):
         elif isinstance(target, QAbstractSpinBox):
             count_when_complete(target)
             _indent(target)
+        elif isinstance(target, QLineEdit):
+            speak_placeholder_only_while_empty(target)
         elif isinstance(target, QTreeWidget | QListWidget):
             show_cut_cells_in_tooltips(target)
         elif isinstance(target, QDialog | QMainWindow) and not isinstance(target, QMessageBox | QFileDialog):
             # A message box fits itself. A file dialog is polished by its constructor, so `target` is a second Python
             # object for it. Keeping that one crashes PySide when the dialog is deleted.
             keep_on_screen(target)
+            if isinstance(target, QDialog) and is_on_wayland():
+                give_edge(target)
         super().polish(target)
 
 
@@ -64,6 +74,28 @@ def _indent(field: QAbstractSpinBox) -> None:
     line = field.findChild(QLineEdit)
     if line is not None:
         line.setTextMargins(_NUMBER_MARGIN, 0, 0, 0)
+
+
+class _PlaceholderSilencer(QObject):
+    """Qt describes a field by its placeholder, even while the field shows something else."""
+
+    def __init__(self, line: QLineEdit) -> None:
+        super().__init__(line)
+        line.textChanged.connect(self._follow_text)
+        self._follow_text()
+
+    def _follow_text(self) -> None:
+        line = cast("QLineEdit", self.parent())
+        if line.accessibleDescription() not in ("", _NO_DESCRIPTION):
+            return
+        hides_placeholder = bool(line.text() and line.placeholderText() and not line.toolTip())
+        line.setAccessibleDescription(_NO_DESCRIPTION if hides_placeholder else "")
+
+
+def speak_placeholder_only_while_empty(line: QLineEdit) -> None:
+    """Keep screen readers from reading a placeholder that isn't shown. Further calls have no effect."""
+    if line.findChild(_PlaceholderSilencer) is None:
+        _PlaceholderSilencer(line)
 
 
 class _CutCells(QStyledItemDelegate):

@@ -11,7 +11,7 @@ from PySide6.QtSvg import QSvgRenderer
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.style.painting import smooth_painter
-from hvgui.gui.style.theme import colors
+from hvgui.gui.style.theme import Colors, colors, disabled_color
 from hvgui.shipped import shipped_file
 
 _SIZES = (16, 32)
@@ -38,7 +38,7 @@ def icon(name: str, tint: Tone = Ink.TEXT) -> QIcon:
     Raises FileNotFoundError for a name that has no file.
     """
     scheme = colors()
-    return _icon(name, scheme.of(tint), scheme.muted)
+    return _icon(name, scheme.of(tint), _disabled_tint(scheme))
 
 
 def pixmap(name: str, tint: Tone, size: int) -> QPixmap:
@@ -64,6 +64,11 @@ def forget_icons(_screen: object = None) -> None:
     _shape.cache_clear()
     _renderer.cache_clear()
     _ratios.cache_clear()
+
+
+@cache
+def _disabled_tint(scheme: Colors) -> str:
+    return disabled_color(scheme).name()
 
 
 @cache

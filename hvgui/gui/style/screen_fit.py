@@ -19,6 +19,8 @@ STAYS_IN_VIEW = "stays in view"
 
 _FRAME = QSize(8, 40)
 """Approximate size of a window's title bar and borders."""
+_WAYLAND_PANEL_HEIGHT = 48
+"""An estimate of what the panel of a desktop takes."""
 _UNCOVERED_COLUMN = "uncovered column"
 """The property of a main window with the name of the column that its dialogs leave free."""
 _IS_BESIDE_COLUMN = "is beside column"
@@ -40,9 +42,17 @@ def has_screen() -> bool:
     return QGuiApplication.platformName() != "offscreen"
 
 
+def is_on_wayland() -> bool:
+    """Return whether the desktop is one that tells neither where a window is, nor what its panels cover."""
+    return QGuiApplication.platformName() == "wayland"
+
+
 def screen_area(window: QWidget) -> QRect:
     """Return the part of a window's screen that the taskbar leaves free."""
-    return window.screen().availableGeometry()
+    area = window.screen().availableGeometry()
+    if is_on_wayland():
+        area.setHeight(area.height() - _WAYLAND_PANEL_HEIGHT)
+    return area
 
 
 def keep_uncovered(column: QWidget) -> None:

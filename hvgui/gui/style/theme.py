@@ -147,6 +147,11 @@ QTreeView[role="ticks"]::indicator:checked, QListView[role="ticks"]::indicator:c
 QTreeView[role="ticks"]::indicator:indeterminate, QListView[role="ticks"]::indicator:indeterminate {
     background: $muted; border-color: $muted; image: url($dash); }
 QComboBox::down-arrow { image: url($arrow); width: 12px; height: 12px; }
+QComboBox::down-arrow:disabled, QAbstractSpinBox::down-arrow:disabled, QAbstractSpinBox::down-arrow:off {
+    image: url($arrow_off); }
+QAbstractSpinBox::up-arrow:disabled, QAbstractSpinBox::up-arrow:off { image: url($arrow_up_off); }
+QAbstractSpinBox[role="plain"]::up-arrow:disabled, QAbstractSpinBox[role="plain"]::down-arrow:disabled,
+QAbstractSpinBox[role="plain"]::up-arrow:off, QAbstractSpinBox[role="plain"]::down-arrow:off { image: none; }
 QComboBox { combobox-popup: 0; }
 QComboBoxPrivateContainer { border: none; }
 QComboBox QAbstractItemView { background: $base; border: 1px solid $field_edge; outline: none; padding: 3px;
@@ -492,12 +497,12 @@ def palette(scheme: Colors) -> QPalette:
     ):
         result.setColor(role, QColor(color))
     for role in (roles.WindowText, roles.Text, roles.ButtonText):
-        result.setColor(QPalette.ColorGroup.Disabled, role, _faded(scheme))
+        result.setColor(QPalette.ColorGroup.Disabled, role, disabled_color(scheme))
     return result
 
 
-def _faded(scheme: Colors) -> QColor:
-    """Return the color of disabled text, which lies between those of text and background."""
+def disabled_color(scheme: Colors) -> QColor:
+    """Return the color of disabled text and icons, which lies between those of text and background."""
     text = QColor(scheme.text)
     background = QColor(scheme.base)
     share = 0.45
@@ -527,6 +532,7 @@ def style_sheet(scheme: Colors, body_points: float = _BODY_POINTS) -> str:
     card = scheme.window if scheme.is_dark else scheme.base
     list_margins = "{1}px {2}px {3}px {0}px".format(*LIST_MARGINS)
     images = {"arrow": arrow, "arrow_up": arrow_up, "tick": tick, "dash": dash}
+    images |= {"arrow_off": _quoted_icon("arrow-off"), "arrow_up_off": _quoted_icon("arrow-up-off")}
     sheet = _SHEET.substitute(vars(scheme), card=card, list_margins=list_margins, **images, **sizes)
     if scheme.name == "contrast":
         return sheet + _CONTRAST.substitute(vars(scheme))

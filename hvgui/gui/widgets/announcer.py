@@ -1,4 +1,4 @@
-"""Has screen readers speak a new answer once, and not with each frame in which its figures change."""
+"""Has screen readers speak news, and a new answer once, and not with each frame in which its figures change."""
 
 from __future__ import annotations
 
@@ -9,9 +9,12 @@ from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.model.scheduling.plain_timer import timer
+from hvgui.gui.style.translate import counted
 
 SETTLE_MS = 700
 """An answer that lasts less long, such as one between two keys, isn't spoken."""
+_GATHER_MS = 200
+_MAX_SPOKEN_NEWS = 3
 _QUANTITIES = re.compile(r"(?<![\w-])(?:\d[\d.,:]*(?:\s(?:%|[kKMGTP]?B(?:/s)?|ms|s|min|h|d)(?!\w))?\s?)+")
 """Such as `1 min 05 s`. A number in a name is none."""
 
@@ -64,3 +67,29 @@ class Announcer:
             self._spoken_gist = self._gist
             if self._text:
                 announce(self._widget, self._text)
+
+
+class NewsAnnouncer:
+    """Speaks things that have happened, whichever window is active. Of many at once, it speaks the first few."""
+
+    def __init__(self, widget: QWidget) -> None:
+        self._widget = widget
+        self._timer: QTimer | None = None
+        self._unspoken: dict[str, None] = {}
+
+    def add(self, text: str) -> None:
+        """Have a text spoken, if a screen reader is listening."""
+        if not text or not is_screen_reader_on():
+            return
+        if self._timer is None:
+            self._timer = timer("announce news", self._widget, self._speak, _GATHER_MS)
+        self._unspoken[text] = None
+        if not self._timer.isActive():
+            self._timer.start()
+
+    def _speak(self) -> None:
+        texts = list(self._unspoken)[:_MAX_SPOKEN_NEWS]
+        if more := len(self._unspoken) - len(texts):
+            texts.append(counted(more, "and {count} similar message", "and {count} similar messages"))
+        self._unspoken = {}
+        announce(self._widget, "\n".join(texts))

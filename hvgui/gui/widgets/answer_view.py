@@ -26,6 +26,7 @@ _LINK_GAP = 24
 _MAX_LINES_IN_FORM = 18
 _MIN_REMARKS_LINES = 3
 """So much stays for the remarks where the picture lacks room too."""
+_MIN_DETAILS_LINES = 4
 
 
 class FittedArea(ScrollArea):
@@ -56,6 +57,11 @@ class FittedArea(ScrollArea):
         if self.max_height is not None:
             height = min(height, self.max_height)
         self.setFixedHeight(height)
+
+
+def unscrolled_height(picture: QWidget) -> int:
+    """Return the height below which a `PictureArea` scrolls. With wrapped text, that is more than the minimum."""
+    return max(picture.minimumSizeHint().height(), picture.heightForWidth(picture.width()))
 
 
 class DetailLinks(QWidget):
@@ -93,9 +99,20 @@ class DetailLinks(QWidget):
         """Show a link to a further explanation below the lines of Details, while those are open."""
         self._last_line = QWidget(self)
         self._last_line.setLayout(hbox(link, spring(), margins=0))
-        self._last_line.setFocusProxy(link)
         self._column.addWidget(self._last_line)
         self._show_open()
+
+    @property
+    def open_height(self) -> int:
+        """The height of the open lines, or 0."""
+        return self._area.height() if self._area is not None and self._area.isVisible() else 0
+
+    def limit_to(self, height: int | None) -> None:
+        """Let the open lines scroll sooner. A few always stay in view."""
+        if self._area is not None:
+            least = _MIN_DETAILS_LINES * self.fontMetrics().lineSpacing()
+            self._area.max_height = None if height is None else max(height, least)
+            self._area.fit()
 
     def reserve_row(self) -> None:
         """Keep the height of the row while there is no link, so that the picture above it doesn't jump."""
@@ -125,9 +142,6 @@ class DetailLinks(QWidget):
             self._area.setAccessibleName(tr(_DETAILS))
             self._area.setFocusPolicy(Qt.FocusPolicy.TabFocus)  # The arrow keys scroll to the later sections.
             self._column.insertWidget(1, self._area)
-            self.setTabOrder(self.links[-1], self._area)
-            if self._last_line is not None:
-                self.setTabOrder(self._area, self._last_line)
             self.lines.show()
         if self._last_line is not None:
             self._last_line.setVisible(bool(shown) and self._open == _DETAILS)
@@ -236,6 +250,27 @@ class AnswerView(QWidget):
         self._min_picture_height = min_height
         self._min_remarks_count = 1 if can_shrink else 0
         self.remarks.rearranged.connect(self._limit_remarks)
+        if isinstance(self._picture, ScrollArea):
+            self._picture.verticalScrollBar().rangeChanged.connect(self._show_axis)
+
+    def _limit_details(self) -> None:
+        """Let Details scroll before the picture does, because that would cut off the axis of its graph."""
+        picture = self._picture
+        if not isinstance(picture, ScrollArea) or self.details.parentWidget() is not self:
+            return
+        contents = picture.widget()
+        if contents is None or not self.details.open_height or not picture.isVisible():
+            return
+        self.column.activate()
+        spare_height = picture.height() + self.details.open_height - unscrolled_height(contents)
+        # A long list scrolls in any case.
+        has_to_be_whole = spare_height >= 0 or self._min_picture_height is not None
+        self.details.limit_to(spare_height if has_to_be_whole else None)
+
+    def _show_axis(self, _minimum: int, maximum: int) -> None:
+        """If the picture has to scroll for Details all the same, its top gives way."""
+        if isinstance(self._picture, ScrollArea) and self.details.open_height:
+            self._picture.verticalScrollBar().setValue(maximum)
 
     def _limit_remarks(self) -> None:
         if self._picture is None or self._min_picture_height is None:
@@ -255,6 +290,7 @@ class AnswerView(QWidget):
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Let the parent ask again: wrapped text only knows its height once it has its width."""
         super().resizeEvent(event)
+        self._limit_details()
         self._limit_remarks()
         if event.oldSize().width() != event.size().width():
             QCoreApplication.postEvent(self, QEvent(QEvent.Type.LayoutRequest))
@@ -263,6 +299,7 @@ class AnswerView(QWidget):
         """Pass a new height on to the parent's layout."""
         is_handled = super().event(event)
         if event.type() is QEvent.Type.LayoutRequest:
+            self._limit_details()
             self._limit_remarks()
             self.updateGeometry()
         return is_handled

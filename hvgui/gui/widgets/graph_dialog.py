@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
+import time
 from collections.abc import Callable, Iterator
 
 from PySide6.QtCore import QEvent, QObject, QRect, QSize
-from PySide6.QtGui import QShowEvent
+from PySide6.QtGui import QPaintEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QWidget
 from shiboken6 import isValid
 
@@ -14,6 +15,7 @@ from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.screen_fit import scale_to_screen, shrink_to_screen
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.content_height import ContentHeight
@@ -27,7 +29,10 @@ WIDTH_FOR_CARDS = 1200
 FORM_WIDTH = 340
 _MIN_GRAPH_HEIGHT = 200
 _FORM_MARGIN = 24
-_REDRAW_MS = 100
+_REDRAW_MS = 110
+"""The least time between two redraws."""
+_GATHER_MS = 30
+"""The least wait for a redraw, in which further changes may come."""
 _LINE_HEIGHT = 14
 """The height of a line of text for which `SIZE` is enough."""
 _LINES_IN_A_FORM = 16
@@ -46,11 +51,6 @@ class PictureArea(ScrollArea):
         if event.type() is QEvent.Type.LayoutRequest and watched is self.widget():
             self.updateGeometry()
         return super().eventFilter(watched, event)
-
-
-def unscrolled_height(picture: QWidget) -> int:
-    """Return the height below which a `PictureArea` scrolls. With wrapped text, that is more than the minimum."""
-    return max(picture.minimumSizeHint().height(), picture.heightForWidth(picture.width()))
 
 
 class GraphDialog(SecondaryWindow):
@@ -83,6 +83,8 @@ class GraphDialog(SecondaryWindow):
         self.content_height: ContentHeight | None = None
         self._is_filled_in = False
         """Whether the dialog was drawn in one of the last turns, so that the turn that shows it needn't."""
+        self._has_missed_redraw = False
+        self._redrawn_at = 0.0
         self._redraw_timer = DeferredCall("redraw graph dialog", self, self._redraw_if_seen, _REDRAW_MS)
         self.form_area = scrolled(None, self)
         """Scrolls only when opened sections need more room."""
@@ -190,11 +192,24 @@ class GraphDialog(SecondaryWindow):
     def redraw_soon(self, *_: object) -> None:
         """Schedule a `redraw`. There are at most ten a second."""
         if self.isVisible() and not self._redraw_timer.isActive():
+            since_ms = round(1000 * (time.monotonic() - self._redrawn_at))
+            self._redraw_timer.delay_ms = max(_GATHER_MS, _REDRAW_MS - since_ms)
             self._redraw_timer.start()
 
     def _redraw_if_seen(self) -> None:
-        if self.isVisible():
+        if is_seen(self):
+            self._redrawn_at = time.monotonic()
             self.redraw()
+        elif self.isVisible():
+            self._has_missed_redraw = True
+            self.update()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        """Catch up after the dialog was minimized, by itself or with the window."""
+        super().paintEvent(event)
+        if self._has_missed_redraw and is_seen(self):
+            self._has_missed_redraw = False
+            self.redraw_soon()
 
     # Opening and closing
 

@@ -95,8 +95,6 @@ class QuestionDialog(SecondaryWindow):
         top.setLayout(column)
         self.setLayout(vbox((top, 1), self.buttons, margins=0, spacing=0))
         self.setMinimumWidth(round(_WIDTH * text_scale(self)))
-        if self.fields:
-            self.setTabOrder(self.fields[-1].control, self.buttons.cancel)
 
     def add_alternative(self, verb: str, name: str, run: Callable[[], object]) -> None:
         """Add a command at the left that closes the question too."""

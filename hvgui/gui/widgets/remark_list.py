@@ -171,7 +171,7 @@ class RemarkList(QWidget):
 
     way_chosen = Signal(object)
     rearranged = Signal()
-    """Emitted when the rows are complete, so that the window can set the tab order."""
+    """Emitted when the rows are complete, so that their area can take their height."""
 
     def __init__(self, heading: str, name: str) -> None:
         super().__init__()

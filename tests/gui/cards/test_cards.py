@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import combinations
+from itertools import combinations, count
 from unittest.mock import Mock
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
-from PySide6.QtCore import QPoint, QRectF, QSizeF, Qt
-from PySide6.QtGui import QAccessible, QColor, QFont, QImage, QPainter
+from PySide6.QtCore import QPoint, QRectF, QSizeF, Qt, QTimer
+from PySide6.QtGui import QAccessible, QColor, QFont, QImage, QPainter, QRegion
+from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.results.rating import Rating
@@ -321,6 +322,26 @@ def _migrating(*, is_moving: bool) -> ClusterPicture:
     target = replace(target, tiles=(*target.tiles, VmTile(1, "VM1", 96 * GIB, is_outline=True)))
     line = MigrationLine(7, 1, 0, 1, 0.5, "Pass 1")
     return replace(_picture(_card(0, {0: 128, 1: 96}), target), migrations=(line,), is_moving=is_moving)
+
+
+def test_moving_dots_repaint_little_and_leave_nothing_behind(view: CardsView, monkeypatch: pytest.MonkeyPatch) -> None:
+    seconds = count(step=0.04)
+    monkeypatch.setattr(canvas, "time", Mock(monotonic=lambda: next(seconds)))
+    view.show_picture(_migrating(is_moving=True))
+    painted_pixels = []
+    paint = view.paint
+
+    def measuring(painter: QPainter, sight: QRegion) -> None:
+        painted_pixels.append(sum(rect.width() * rect.height() for rect in sight))
+        paint(painter, sight)
+
+    monkeypatch.setattr(view, "paint", measuring)
+    for _ in range(30):
+        view.findChild(QTimer, "cards animation").timeout.emit()
+        QApplication.processEvents()
+    assert 0 < painted_pixels[-1] < 0.02 * view.width() * view.height()
+    on_screen = view.screen().grabWindow(view.winId()).toImage().convertToFormat(QImage.Format.Format_RGB32)
+    assert on_screen == view.grab().toImage().convertToFormat(QImage.Format.Format_RGB32)
 
 
 def test_frames_are_painted_only_while_something_moves(

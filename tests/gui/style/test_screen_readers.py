@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 from PySide6.QtGui import QAccessible
-from PySide6.QtWidgets import QLabel, QWidget
+from PySide6.QtWidgets import QLabel, QLineEdit, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, QuantityField
 
 
 def _announced(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
@@ -50,3 +51,16 @@ def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     heard = {_announced(label)[1] for label in panes.details.findChildren(QLabel)}
     assert f"Virtual processors: {vm.vcpus}" in heard
     assert f"Owner node: {panes.cluster_view.cluster.nodes[vm.owner].name}" in heard
+
+
+def test_field_is_described_by_its_placeholder_only_while_that_is_shown(window: MainWindow) -> None:
+    plain = QLineEdit(window)
+    size = QuantityField(MEMORY, window)
+    for field in (plain, size):
+        field.setPlaceholderText("unchanged")
+        field.ensurePolished()
+        field.setText("8 GB")
+        assert "unchanged" not in _announced(field)[2]
+        field.clear()
+        assert _announced(field)[2] == "unchanged"
+    assert _announced(QuantityField(MEMORY, window, 2**33))[2] == "A number without a unit means GB."

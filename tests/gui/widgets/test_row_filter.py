@@ -6,6 +6,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QTreeWidget, QWidget
 from pytestqt.qtbot import QtBot
 
+from hvgui.gui.style.reading_order import in_reading_order
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.forms.lists import ListedRow, RowFilter, row_checks
 
@@ -20,7 +21,7 @@ def test_filter_finds_rows_and_keeps_their_check_marks(qtbot: QtBot) -> None:
     line, tree = field.findChild(RowFilter), field.control
     assert line is not None
     assert isinstance(tree, QTreeWidget)
-    assert line.isAncestorOf(tree.previousInFocusChain()), "its clear button comes before the list"
+    assert [part for part in in_reading_order(dialog) if part in (line, tree)] == [line, tree]
     qtbot.keyClicks(line, "host2 vm1")
     shown = [tree.topLevelItem(row).text(0) for row in range(20) if not tree.topLevelItem(row).isHidden()]
     assert shown == ["VM10", "VM12", "VM14", "VM16", "VM18"]

@@ -125,7 +125,8 @@ def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qt
     assert {card.remark for card in panel.picture.nodes.cards.placed.picture.cards} == {"As it is now"}
     _answer(qtbot, panel)
     qtbot.waitUntil(lambda: panel.picture.height() >= 300)
-    row = panel.controls.tab_stops
+    sides = (panel.picture.nodes.before, panel.picture.nodes.after)
+    row = (panel.kind, panel.controls.case_box, panel.controls.percent, *sides, panel.controls.more)
     middles = [control.mapTo(window, control.rect().center()).y() for control in row]
     assert max(middles) - min(middles) <= 2
     assert panel.banner.mapTo(window, panel.banner.rect().bottomLeft()).y() < min(middles)
@@ -137,7 +138,7 @@ def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qt
 
     panel.kind.setFocus()
     reached = set()
-    for _ in panel.tab_stops:
+    while window.focusWidget() not in reached:
         reached.add(window.focusWidget())
         window.focusNextChild()
     wanted = {*row, panel.next_step, panel.picture.nodes.cards, panel.picture.switch, *panel.answer.details.links}

@@ -264,7 +264,7 @@ def test_day_is_shown_while_its_peak_decides_the_answer(qtbot, furnished, state)
 
     slider = dialog.form.trial.slider
     slider.setSliderDown(True)
-    slider.setValue(1)
+    slider.setValue(slider.singleStep())
     until(qtbot, lambda: not dialog.answer.brief.rating.is_trouble)
     assert day.isVisible(), "views don't switch during a drag"
     slider.setSliderDown(False)

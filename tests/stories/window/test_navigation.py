@@ -14,6 +14,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.widgets.linked_line import LinkedLine, ObjectLink
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.file import new_paths
+from hvgui.requests.vms.settings import RenameVm
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.screens import LAPTOP, use_screen
 from tests.harness.window.user_actions import run_command, select_object
@@ -76,6 +77,24 @@ def test_several_vms_are_listed_and_the_keys_act_on_the_list(user: Newcomer) -> 
     user.until(lambda: panes.details.refs == (running,))
     run_command(user.app, "view.back")
     assert panes.refs == (Ref(Kind.CLUSTER),)
+
+
+@pytest.mark.thorough
+def test_f2_renames_a_tile_and_the_tree_keeps_a_renamed_vm_in_view(user: Newcomer) -> None:
+    panes = user.app.window.panes
+    ref = vm_ref(user.vm("FS01").id)
+    select_object(user.app, Ref(Kind.CLUSTER))
+    cards = panes.details.overview.cards
+    cards.select((ref,))
+    QTest.keyClick(cards, Qt.Key.Key_F2)
+    user.sees(QuestionDialog).reject()
+
+    tree = panes.inventory.tree
+    tree.setFixedHeight(50)
+    select_object(user.app, ref)
+    user.bridge.submit(RenameVm(ref.vm, "ZZ99"))
+    user.until(lambda: tree.currentIndex().data() == "ZZ99")
+    user.until(lambda: tree.viewport().rect().contains(tree.visualRect(tree.currentIndex()).center()))
 
 
 def test_ctrl_s_names_the_file_or_asks_for_a_place(user: Newcomer, monkeypatch: pytest.MonkeyPatch, tmp_path) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from concurrent.futures import Future
 from functools import partial
-from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -51,12 +50,11 @@ _USUAL_LINES = 3
 class CapacityPage(QWidget):
     """The answer, the chart and the options. In a low window, the options give way first, and then the page scrolls."""
 
-    def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
-        """`tab_bar` comes before it in the order of the Tab key. Call `build` next."""
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
+        """Call `build` next."""
         super().__init__(parent)
         self._context = context
         self._bridge = cluster_view.bridge
-        self._tab_bar = tab_bar
         self._health = cluster_view.health
         self.answers = CapacityAnswers(cluster_view, self)
         self.applying = ""
@@ -121,7 +119,6 @@ class CapacityPage(QWidget):
         self.banner.show_brief(self.brief)
         self._fit_banner()
         self._fit_height()
-        self._set_tab_order()
 
     def _follow_caveat(self) -> None:
         if self.isVisible() and self._caveat != self._health.caveat:
@@ -141,16 +138,6 @@ class CapacityPage(QWidget):
             self._answered = (report, self._caveat)
             self._answer = page_answer(report, self._caveat, takes_readings=is_simulated())
         return self._answer
-
-    def _set_tab_order(self) -> None:
-        panel = self.chart_panel
-        options = self.options
-        stops: list[QWidget] = [self._tab_bar, self._question_link, *panel.buttons.values()]
-        stops += [panel.resources, panel.add_readings, panel.chart, panel.bars]
-        stops += [panel.details, panel.details.remarks.more]
-        stops += [options.table, *options.table.links, *options.links]
-        for stop, following in pairwise(stops):
-            QWidget.setTabOrder(stop, following)
 
     def _fit_banner(self) -> None:
         """Keep the band low for the chart's sake, unless that costs a figure. While it waits, it keeps its height."""

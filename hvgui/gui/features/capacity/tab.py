@@ -22,14 +22,13 @@ if TYPE_CHECKING:
 class CapacityTab(PageBackground):
     """The Capacity tab. It builds its page when it's first shown, so that a lab opens without waiting for it."""
 
-    def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("capacity")
         self.setAccessibleName(tr("Capacity"))
         self.bridge = cluster_view.bridge
         self._context = context
         self._view = cluster_view
-        self._tab_bar = tab_bar
         self._page: CapacityPage | None = None
         self._steps: Iterator[None] = iter(())
         # Qt wouldn't activate a layout that is only set while the tab is being shown.
@@ -53,7 +52,7 @@ class CapacityTab(PageBackground):
         if self._page is None:
             from hvgui.gui.features.capacity.page import CapacityPage  # noqa: PLC0415  not before it is wanted
 
-            self._page = CapacityPage(self._context, self._view, self._tab_bar, self)
+            self._page = CapacityPage(self._context, self._view, self)
             self._page.hide()
             self._column.addWidget(self._page)
             self._steps = self._page.build()

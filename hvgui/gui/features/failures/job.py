@@ -31,6 +31,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.recorded_series import RecordedSeries
+from hvgui.gui.model.drift import DRIFT_MS
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.recovery_query import RecoveryQuery
@@ -48,7 +49,6 @@ if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Frame
 
 _DEBOUNCE_MS = 100
-_RENEW_MS = 3_000
 _STALE_NS = 10 * NANOSECONDS
 _OVERLOADS = (Aspect.MEMORY, Aspect.PROCESSORS)
 _MAX_OUTAGES = 5
@@ -160,7 +160,7 @@ class FailureJob(Job[FailureDraft]):
         self.trial_query.watch(is_wanted=self._wants_trial)
         is_stale = abs(self.bridge.time_ns - self.trial_query.asked_ns) > _STALE_NS
         if self._wants_trial and is_stale and not self.trial_query.is_busy:
-            self.trial_query.refresh_in(_RENEW_MS)
+            self.trial_query.refresh_in(DRIFT_MS)
         # Also without a dialog, because it tells when the job is over.
         is_followed = self.phase is JobPhase.RUNNING and not self.why_frozen() and not self.draft.is_lasting
         self.recovery.follow(self.account, is_wanted=is_followed)

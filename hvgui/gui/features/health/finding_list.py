@@ -221,15 +221,6 @@ class FixFirstPanel(Panel):
         return foot
 
     @property
-    def tab_stops(self) -> list[QWidget]:
-        """The parts of the list in the order of the Tab key."""
-        stops: list[QWidget] = [self.only_in_lab.fold, self.only_in_lab.runbook]
-        for group in self.groups:
-            rows = (self.rows[finding.key] for finding in group.shown if finding.key == self.selected)
-            stops += (group.fold, *(stop for row in rows for stop in row.tab_stops), group.more)
-        return [*stops, self.skip, self.undo]
-
-    @property
     def is_trying(self) -> bool:
         """Whether the selected finding still waits for its before and after."""
         row = self.rows.get(self.selected)

@@ -82,11 +82,6 @@ class HealthRow(QWidget):
         self._column = vbox(hbox((texts, 1), (self.button, 0, TOP), spacing=_GAP), spacing=4)
         self.setLayout(hbox((self._icon, 0, TOP), (self._column, 1), margins=(11, 9, 9, 8), spacing=_GAP))
 
-    @property
-    def tab_stops(self) -> tuple[QWidget, ...]:
-        """The row's parts in the order of the Tab key."""
-        return (self, self.button, self.followers, *(() if self.details is None else self.details.links))
-
     def show_followers(self, followers: Sequence[HealthFinding], *, are_shown: bool) -> None:
         """Offer to show or hide the findings that are like its own."""
         more = counted(len(followers), "{count} more like this", "{count} more like this")

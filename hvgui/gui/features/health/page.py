@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
-from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt, Signal
@@ -69,8 +68,7 @@ class HealthPage(QWidget):
     votes_built = Signal(object)
     """Emitted with the diagram of the votes, in which nodes can be selected."""
 
-    def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
-        """`tab_bar` comes before it in the order of the Tab key."""
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self._context = context
         self._bridge = cluster_view.bridge
@@ -106,8 +104,6 @@ class HealthPage(QWidget):
         self._are_marks_old = True
         self._finding_marks = Slices("find sources", self)
         self._soon = DeferredCall("refresh health", self, self.refresh)
-        self._tab_bar = tab_bar
-        self._stops: list[QWidget] = []
         self.switch.chosen.connect(self._on_part_chosen)
         self.cards.chosen.connect(self._follow_card)
         for part in (self.list, self.outage, self.since, self.basis):
@@ -138,13 +134,11 @@ class HealthPage(QWidget):
         if self._inputs is not None:
             coverage = () if report is None else check_lines(report)
             self.basis.show_lines((*self._inputs, *coverage))
-        self._order_tab_stops()
 
     def select(self, key: str) -> None:
         """Select a finding, and give it the focus."""
         self.show_part(HealthPart.FINDINGS)
         self.list.select(key)
-        self._order_tab_stops()
 
     # The parts
 
@@ -180,7 +174,6 @@ class HealthPage(QWidget):
             self._build_validation()
         self.part = part
         self.frame.show_part(part)
-        self._order_tab_stops()
 
     def validate(self) -> None:
         """Show Validate, and run its tests."""
@@ -230,7 +223,6 @@ class HealthPage(QWidget):
 
         if self.what_if is None:
             self.what_if = WhatIfPanel(self._context, self._cluster_view, self.frame)
-            self.what_if.answer.changed.connect(self._order_tab_stops)  # Its links come with the answer.
             self.frame.add(HealthPart.WHAT_IF, self.what_if.banner, self.what_if.controls, self.what_if)
         return self.what_if
 
@@ -243,7 +235,6 @@ class HealthPage(QWidget):
         cases = (button.card.case for button in self.cards.cards if button.card.key == "node")
         likely_worst = next((case.nodes[0] for case in cases if case is not None), None)
         panel.open(CaseKind.PLACE if of_places else CaseKind.NODE, node, likely_worst=likely_worst)
-        self._order_tab_stops()
 
     def _back_to_findings(self) -> None:
         self.show_part(HealthPart.FINDINGS)
@@ -258,19 +249,6 @@ class HealthPage(QWidget):
         last_known = [last_known_sentence(cluster, part) for part in cluster.gaps.last_known]
         self._inputs = (*import_lines(cluster.readings.own), *input_lines(marks, gaps, last_known))
         self._refresh_soon()
-
-    def _order_tab_stops(self) -> None:
-        stops: list[QWidget] = [*self.switch.buttons.values(), self.list.report, self.list.runbook]
-        stops += [*self.cards.cards, *self.list.tab_stops]
-        stops += [*self.outage.links, *self.since.links, *self.basis.links]
-        for panel in (self.what_if, self.votes, self.validation):
-            if panel is not None:
-                stops += panel.tab_stops
-        stops = [stop for stop in stops if stop.focusPolicy() != Qt.FocusPolicy.NoFocus]
-        if stops != self._stops:
-            self._stops = stops
-            for first, second in pairwise((self._tab_bar, *stops)):
-                QWidget.setTabOrder(first, second)
 
     def _follow_monitor(self) -> None:
         self._are_marks_old |= self._monitor.is_outdated

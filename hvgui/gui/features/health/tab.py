@@ -38,13 +38,12 @@ class HealthTab(PageBackground):
     opened = Signal(object)
     menu_wanted = Signal(object)
 
-    def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("health")
         self.setAccessibleName(tr("Health"))
         self._context = context
         self.cluster_view = cluster_view
-        self._tab_bar = tab_bar
         self._page: HealthPage | None = None
         # Qt wouldn't activate a layout that is only set while the tab is being shown.
         self._column = vbox(margins=0)
@@ -64,7 +63,7 @@ class HealthTab(PageBackground):
         if self._page is None:
             from hvgui.gui.features.health.page import HealthPage  # noqa: PLC0415  not before it is wanted
 
-            self._page = HealthPage(self._context, self.cluster_view, self._tab_bar, self)
+            self._page = HealthPage(self._context, self.cluster_view, self)
             self._page.command_wanted.connect(self.command_wanted)
             self._page.votes_built.connect(self._forward_selection)
             self._column.addWidget(self._page)

@@ -65,8 +65,7 @@ class ValidationPanel(QWidget):
         self.controls = self._make_controls()
         self.setLayout(hbox((self._make_tests(), 2), (self._make_findings(), 3), margins=0, spacing=10))
         buttons = (self.choose, self.view, self.save, self.stop, self.again)
-        self.tab_stops = (*buttons, self.map, self.selection.tree, self.results.tree)
-        keep_space(*self.tab_stops)
+        keep_space(*buttons, self.map, self.selection.tree, self.results.tree)
         self._connect()
 
     def _make_controls(self) -> QWidget:

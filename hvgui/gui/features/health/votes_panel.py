@@ -67,7 +67,6 @@ class VotesPanel(Panel):
         content.setLayout(vbox((self.diagram, 1), self.table, spring(0), remarks, margins=(13, 9, 13, 7), spacing=10))
         area.set_content(content)
         self.setLayout(vbox(area, margins=(1, 3, 1, 3)))
-        self.tab_stops = (self.compare, self.settings, self.diagram, self.table)
         cluster_view.refreshed.connect(self._on_refresh)
         cluster_view.health.changed.connect(self._refresh_if_shown)
 

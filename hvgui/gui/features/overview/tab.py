@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import pairwise
-
 from PySide6.QtCore import QPoint, Signal
 from PySide6.QtGui import QContextMenuEvent, QHideEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
@@ -23,6 +21,7 @@ from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
@@ -95,6 +94,7 @@ class OverviewTab(PageBackground):
         self.color_chooser.chosen.connect(self._color_by)
         self.graphs.enlarged.connect(self._enlarge)
         self._view.refreshed.connect(self._follow)
+        self._view.measured.connect(self._refresh_graphs)
         self._view.bridge.pace_changed.connect(self._follow_pace)
         self._view.bridge.timeline_changed.connect(self._refresh_soon)
 
@@ -131,9 +131,6 @@ class OverviewTab(PageBackground):
         graphs.clicked.connect(self.graphs_wanted)
         graphs.history.past_came.connect(self._refresh_soon)
         self._column.addWidget(graphs)
-        stops = (self.cards, hardware.slat_link, hardware.change_link, hardware.storage, *graphs.cards.values())
-        for first, second in pairwise(stops):
-            QWidget.setTabOrder(first, second)
 
     def _open_storage_menu(self, place: QPoint, ref: Ref) -> None:
         self.cards.clear_selection()
@@ -159,8 +156,15 @@ class OverviewTab(PageBackground):
         self._refresh_soon()
 
     def _refresh_soon(self) -> None:
-        if self.isVisible():
+        if is_seen(self):
             self._soon.start()
+
+    def _refresh_graphs(self) -> None:
+        if is_seen(self.graphs):
+            self.graphs.refresh()
+        node = self.cards.lab.only
+        if node in self._view.cluster.nodes and self.node_graphs is not None and is_seen(self.node_graphs):
+            self.node_graphs.show_node(self._view.cluster.nodes[node])
 
     def _follow_pace(self) -> None:
         if self._view.bridge.pace.playing != self.cards.placed.picture.is_moving:

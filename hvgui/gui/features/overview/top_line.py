@@ -18,6 +18,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.features.overview.status_items import StatusItem, assess, more_text, not_shown, with_findings
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.drift import DRIFT_MS
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.question_thread import ask_on_thread
@@ -36,7 +37,6 @@ _ICONS = {
 _MAX_SHOWN = 5
 _MAX_LISTED = 14
 _SOON_MS = 100
-_LATER_MS = 2000
 _REASON_WIDTH = 340
 
 
@@ -89,7 +89,7 @@ class StatusItemRow(QWidget):
             if not self.is_stale:
                 self.is_stale = True
                 self.redraw()
-        self._query.refresh_in(_SOON_MS if self.is_stale else self._view.debounce_ms(_LATER_MS))
+        self._query.refresh_in(_SOON_MS if self.is_stale else self._view.debounce_ms(DRIFT_MS))
 
     def _ask(self) -> Future[tuple[StatusItem, ...]]:
         self._asked_changes = self._changes

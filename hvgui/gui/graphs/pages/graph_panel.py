@@ -19,14 +19,17 @@ from hvgui.gui.graphs.pages.chart_gallery import ChartGallery
 from hvgui.gui.graphs.pages.choices import graph_choices_of
 from hvgui.gui.graphs.plotting.plot import ChartStyle
 from hvgui.gui.measurements.history import history_of
+from hvgui.gui.model.drift import is_only_time
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.seen import is_behind_dialog, is_seen
 from hvgui.gui.style.settings import remember, remembered_number
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox, with_name
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Frame
 
 REFRESH_MS = 66
 PAGE_PLOT_HEIGHT = 200
@@ -58,7 +61,7 @@ class GraphPanel(PageBackground):
         self.page_column = vbox(self.controls, (self.charts, 1), margins=(16, 0, 16, 12), spacing=8)
         self.setLayout(self.page_column)
         self._timer = timer("graph refresh", self, self.refresh_if_seen, REFRESH_MS)
-        bridge.frame_arrived.connect(self._refresh_soon)
+        bridge.frame_arrived.connect(self._on_frame)
         self.history.past_came.connect(self._refresh_soon)
 
     def _export_button(self, title: str) -> QToolButton:
@@ -141,8 +144,13 @@ class GraphPanel(PageBackground):
         self.refresh()
         self.charts.update_cards()
 
+    def _on_frame(self, frame: Frame) -> None:
+        """Behind a dialog, the lines get each measurement, but don't glide in between."""
+        if self.isVisible() and not (is_only_time(frame) and is_behind_dialog(self)):
+            self._refresh_soon()
+
     def _refresh_soon(self) -> None:
-        if self.isVisible() and not self._timer.isActive():
+        if is_seen(self) and not self._timer.isActive():
             self._timer.start()
 
     def _on_span_chosen(self) -> None:

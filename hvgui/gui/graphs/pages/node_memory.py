@@ -82,7 +82,6 @@ class HostMemoryPanel(MetricsPanel):
         self.controls.insertWidget(0, self._kind_label)
         self.controls.insertWidget(1, self.kind)
         self.controls.insertWidget(2, self.counter, 4)
-        self.setTabOrder(self.kind, self.choice)
         self._offer_vms()
         self.kind.currentIndexChanged.connect(self.refresh_if_seen)
 

@@ -20,10 +20,12 @@ from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, are_all_vms, existing_refs, exists, in_tree, vm_ref
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.panes.activity_pane import ActivityPane, UnseenEvents
 from hvgui.gui.shell.panes.object_keys import ObjectKeys
 from hvgui.gui.shell.panes.object_pane import ObjectPage
 from hvgui.gui.shell.panes.page_history import PageHistory
+from hvgui.gui.shell.panes.spoken_job_ends import SpokenJobEnds
 from hvgui.gui.shell.panes.tree_pane import TreePane
 from hvgui.gui.shell.panes.work_area import WorkArea
 from hvgui.gui.style.settings import written_together
@@ -76,6 +78,9 @@ class LabPanes(QObject):
         self._is_retracing = False
         """Whether Back or Forward is changing the selection, which is no new visit."""
         self._keys = ObjectKeys(self)
+        SpokenJobEnds(cluster_view, self.area)
+        # Deferred, because the lists may sort their rows after this has heard of the new name.
+        self._follow_renamed = DeferredCall("follow a renamed VM", self, self._scroll_to_selected_vm)
         self._operations = cluster_view.cluster.operations
         self._unseen_failures = 0
         """The chip of a task that fails just disappears, so the tab counts them until the list is shown."""
@@ -239,10 +244,12 @@ class LabPanes(QObject):
         self.page.header.commands.more_wanted.connect(self._open_menu_of_page)
         self.page.status_line.action_chosen.connect(self._on_status_action)
         self.cluster_view.refreshed.connect(self._count_tasks)
+        self.cluster_view.refreshed.connect(self._keep_renamed_in_view)
         self._unseen.changed.connect(self._show_counts)
         self.inventory.tree.page_wanted.connect(self._go_to_page)
         self.page.header.opened.connect(self._follow_link)
         self._keys.watch(self.inventory.tree)
+        self._keys.watch(self.details.overview.cards)
         self.details.table_built.connect(self._keys.watch)
         self._keys.command_wanted.connect(self._run_for_key)
 
@@ -254,6 +261,18 @@ class LabPanes(QObject):
         if refs := self._existing(selected):
             self._select(refs)
             self._context.window.run_command(command_id, refs=refs)
+
+    def _keep_renamed_in_view(self, refresh: Refresh) -> None:
+        if len(self.refs) == 1 and self.refs[0].kind is Kind.VM and self.refs[0].vm in refresh.renamed_vms:
+            self._follow_renamed.start()
+
+    def _scroll_to_selected_vm(self) -> None:
+        tree = self.inventory.tree
+        if tree.refs() == self.refs:
+            tree.scrollTo(tree.currentIndex())
+        for table in self.details.tables.values():
+            if table.isVisible() and table.chosen_rows() == self.refs:
+                table.scrollTo(table.currentIndex())
 
     def _connect_events(self, area: EventArea) -> None:
         area.pane.show_chosen(self.refs)

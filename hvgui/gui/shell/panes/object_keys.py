@@ -1,10 +1,11 @@
-"""F2 and Delete in the tree and in lists of VMs. They are no shortcuts of the window, so other views keep theirs."""
+"""F2 and Delete in the tree, on tiles and in lists of VMs. They are no shortcuts, so other views keep theirs."""
 
 from __future__ import annotations
 
 from PySide6.QtCore import QEvent, QObject, Qt, Signal
 from PySide6.QtGui import QKeyEvent
 
+from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.tables.stored_files import StoredFileTable
@@ -23,9 +24,9 @@ class ObjectKeys(QObject):
     command_wanted = Signal(str, object)
     """Emitted with the ID of a command and its objects."""
 
-    def watch(self, view: Tree | TableView) -> None:
+    def watch(self, view: Tree | TableView | CardsView) -> None:
         """Answer the keys of a view. In a list of files, Delete would seem to mean the files and not their VM."""
-        if not isinstance(view.model(), StoredFileTable):
+        if isinstance(view, CardsView) or not isinstance(view.model(), StoredFileTable):
             view.installEventFilter(self)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
@@ -46,4 +47,6 @@ class ObjectKeys(QObject):
 def _selected_in(view: QObject) -> tuple[Ref, ...]:
     if isinstance(view, Tree):
         return view.refs()
+    if isinstance(view, CardsView):
+        return view.selected
     return view.chosen_rows() if isinstance(view, TableView) else ()

@@ -8,7 +8,6 @@ from PySide6.QtCore import QEvent, QModelIndex, Qt, Signal
 from PySide6.QtGui import QAction, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
     QLineEdit,
-    QMenu,
     QPushButton,
     QSizePolicy,
     QToolButton,
@@ -20,7 +19,7 @@ from hvgui.cluster.rules.fault_domains import places
 from hvgui.gui.model.labels.vms import BRANCHES
 from hvgui.gui.model.objects import Kind, Ref, place_ref, tree_key
 from hvgui.gui.shell.panes.tree_view import Tree
-from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.accessibility import CommandMenu, keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_list, remembered_text
 from hvgui.gui.style.translate import tr
@@ -144,7 +143,7 @@ class TreePane(QWidget):
 
     def offer(self, actions: Mapping[str, QAction], is_offered: Callable[[str], bool]) -> None:
         """Add commands to the New VM menu and below an empty tree."""
-        menu = with_name(QMenu(self.new_vm, toolTipsVisible=True), "menu new vm")
+        menu = with_name(CommandMenu("", self.new_vm), "menu new vm")
         menu.addActions([actions[name] for name in _NEW_VM_COMMANDS if is_offered(name)])
         self.new_vm.setMenu(menu)
         self.line.save.triggered.connect(actions["search.save"].trigger)

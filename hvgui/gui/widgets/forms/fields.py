@@ -115,9 +115,6 @@ class Field(QWidget, Generic[T]):
     def put_above(self, widget: QWidget) -> None:
         """Place a widget above the control, such as the filter of a long list."""
         self._column.insertWidget(0, widget)
-        # The control is added again, so that it follows in the tab order.
-        self.control.setParent(None)
-        self._row.insertWidget(0, self.control)
 
     def put_after(self, widget: QWidget) -> None:
         """Place a widget right after the control, such as a hint that changes."""

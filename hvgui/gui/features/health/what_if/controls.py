@@ -51,7 +51,6 @@ class WhatIfControls(QWidget):
         nodes.before.toggled.connect(self.before_entry.setChecked)
         self._question = (self.kind, self.case_box, self.percent)
         self._sides = _unshrinkable(self, nodes.before, nodes.after)
-        self.tab_stops: tuple[QWidget, ...] = (*self._question, nodes.before, nodes.after, self.more)
         parts = (*self._question, self._sides, _unshrinkable(self, self.more))
         self.setLayout(hbox(spring(), *parts, margins=0, spacing=_GAP))
 

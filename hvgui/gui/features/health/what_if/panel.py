@@ -112,13 +112,6 @@ class WhatIfPanel(ScrollArea):
         """The link in the answer: Cancel, Run again or Try in the lab."""
         return cast("QPushButton", self.banner.remedy_button)
 
-    @property
-    def tab_stops(self) -> list[QWidget]:
-        """The panel's controls in the order of the Tab key."""
-        pictures = (self.picture.nodes.cards, self.picture.list)
-        links = (self.answer.remarks.more, self.picture.switch, *self.answer.details.links)
-        return [*self.controls.tab_stops, self.next_step, *pictures, *links]
-
     # What the user chooses
 
     def open(self, kind: CaseKind, node: NodeId | None = None, *, likely_worst: NodeId | None = None) -> None:

@@ -69,7 +69,7 @@ def dialog_of_job(job: MigrateJob, context: CommandContext) -> Steps:
 def _building(job: MigrateJob, kind: TaskKind, target: NodeId | None, context: CommandContext) -> Steps:
     form = MigrateForm(job.bridge, job.vms, kind, target)
     yield form
-    page = MigratePage(job, form)
+    page = MigratePage(job, form, context.cluster_view)
     yield page
     if form.rates_in_steps and job.phase is JobPhase.DRAFTING:
         yield from islice(form.rating(), 0, None, _NODES_PER_STEP)
@@ -208,6 +208,9 @@ class MigrateDialog(JobDialog[MigrateJob]):
         else:
             self.one_vm.hide()
             self.several_vms.draw(moves)
+        # The axis of a draft follows the clock, so only lines of past traffic move.
+        moving_parts = (self.graphs.network, self.graphs.buffer, self.page.clients)
+        self.job.is_picture_still = not any(part.isVisible() for part in moving_parts)
 
     def show_buttons(self) -> None:
         super().show_buttons()

@@ -23,19 +23,24 @@ from hvgui.gui.features.migration.migrate.speed import network_names
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.drift import is_drift_due
 from hvgui.gui.model.labels.vms import is_last_known, node_name, vm_status
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.move_list import MoveList
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.requests.core.request import vm_name
 
-_RECHECK_MS = 300
+_RECHECK_MS = 100
 _RECHECK_MS_PER_VM = 5
 """Checking one VM takes a quarter of a millisecond, and checks may use a twentieth of the window's time."""
+_RATING_SECONDS = 15
+"""How long the stars of the other nodes stay while only loads drift. The chosen node is checked more often."""
 _MAIN_STRETCH = 100
 _MEMORY_BAR_PIXELS = 80
 _VIDEO_STRIP_PIXELS = 120
@@ -45,18 +50,22 @@ _WHOLE_VIDEO_PIXELS = 200
 class MigratePage(Page):
     """The left side of Migrate. While the job is a draft, it checks the form again whenever the cluster changes."""
 
-    def __init__(self, job: MigrateJob, form: MigrateForm) -> None:
+    def __init__(self, job: MigrateJob, form: MigrateForm, cluster_view: ClusterView | None) -> None:
         super().__init__(title_of(job), "migrate")
         self._job = job
         self.form = form
         self.planner = MigrationPlanner(job.bridge, self)
         self._is_resting = job.phase is not JobPhase.DRAFTING
         recheck_ms = max(_RECHECK_MS, _RECHECK_MS_PER_VM * len(job.vms))
-        self._recheck_timer = DeferredCall("migrate form refresh", self, self.recheck, recheck_ms)
+        self._recheck_timer = DeferredCall("migrate form refresh", self, self._follow_cluster, recheck_ms)
+        self._has_changed = False
+        """Whether the cluster has done more than drift since the last rating."""
+        self._rated_ns = job.bridge.time_ns
         self._lay_out()
         self.planner.changed.connect(self.changed)
         form.changed.connect(self._plan_anew)
-        job.bridge.cluster_changed.connect(self._recheck_soon)
+        if cluster_view is not None:
+            cluster_view.refreshed.connect(self._on_refresh)
         job.bridge.world_replaced.connect(self.recheck)
         self._plan_anew()
 
@@ -95,9 +104,32 @@ class MigratePage(Page):
         if not self._is_resting:
             self.planner.plan_anew(self.form.choices)
 
-    def _recheck_soon(self) -> None:
-        if not self._is_resting and not self._recheck_timer.isActive():
+    def _on_refresh(self, refresh: Refresh) -> None:
+        if self._is_resting or refresh.replaced:
+            return
+        self._has_changed |= refresh.is_change
+        is_due = refresh.is_change or (refresh.drift and is_seen(self))
+        if is_due and not self._recheck_timer.isActive():
             self._recheck_timer.start()
+
+    def _follow_cluster(self) -> None:
+        """Check the requests again. Rate the nodes too, unless only loads have drifted, and without consequence."""
+        bridge = self._job.bridge
+        codes_before = self._problem_codes()
+        self.planner.refresh(self.form.choices)
+        is_rating_old = is_drift_due(bridge.pace, bridge.time_ns - self._rated_ns, _RATING_SECONDS)
+        if not (self._has_changed or is_rating_old or self._problem_codes() != codes_before):
+            return
+        if self.form.is_rating:
+            self._has_changed = True
+            self._recheck_timer.start()  # In a cluster that keeps changing, starting over would never finish.
+            return
+        self._has_changed = False
+        self._rated_ns = bridge.time_ns
+        self.form.follow_cluster()
+
+    def _problem_codes(self) -> set[str]:
+        return {problem.code for plan in self.planner.draft.troubled_plans for problem in plan.problems}
 
     def recheck(self) -> None:
         """Rate the targets and check the requests in the cluster as it is now."""

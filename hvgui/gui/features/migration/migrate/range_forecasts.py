@@ -13,6 +13,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.model.drift import DRIFT_MS, has_only_new_usage
 from hvgui.gui.model.live_query import DEBOUNCE_MS, LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import Forecast
@@ -20,8 +21,6 @@ from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
-
-_RENEW_MS = 5_000
 
 
 class RangeForecasts(QObject):
@@ -32,7 +31,10 @@ class RangeForecasts(QObject):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...], parent: QObject) -> None:
         super().__init__(parent)
         self._bridge = bridge
-        self._vms = frozenset(vms)
+        self._vms = {vm: bridge.cluster.vms.get(vm) for vm in vms}
+        """Their last records."""
+        self.is_seen = True
+        """False while the dialog is minimized. Time alone then doesn't renew them."""
         self.failure = ""
         """Why the forecast couldn't be calculated."""
         self._wanted: Request | None = None
@@ -80,16 +82,27 @@ class RangeForecasts(QObject):
         self.changed.emit()
 
     def _on_changes(self, changes: Changes) -> None:
+        have_vms_changed = self._note_vms(changes)
         if self._wanted is None and not self._known:
             return
         if any(isinstance(record, Link | Node) for record in changes.records):
             self.discard()
-        elif any(isinstance(record, VirtualMachine) and record.id in self._vms for record in changes.records):
+        elif have_vms_changed:
             self.refresh()
 
+    def _note_vms(self, changes: Changes) -> bool:
+        """Return whether one of the VMs has done more than drift. That is left to the passing of time."""
+        has_changed = False
+        for record in changes.records:
+            if isinstance(record, VirtualMachine) and record.id in self._vms:
+                before = self._vms[record.id]
+                self._vms[record.id] = record
+                has_changed |= before is None or not has_only_new_usage(before, record)
+        return has_changed
+
     def _refresh_as_time_passes(self) -> None:
-        if self._bridge.time_ns - self.question.asked_ns > NANOSECONDS:
-            self.refresh(_RENEW_MS)
+        if self.is_seen and self._bridge.time_ns - self.question.asked_ns > NANOSECONDS:
+            self.refresh(DRIFT_MS)
 
     def _send(self) -> Future[Forecast]:
         return self._bridge.session.forecast(cast("Request", self._wanted))

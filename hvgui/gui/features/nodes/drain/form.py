@@ -136,7 +136,7 @@ class DrainForm(FormPage):
         self.how.setText(_how(self._job))
 
     def _on_refresh(self, refresh: Refresh) -> None:
-        has_changed = refresh.nodes or refresh.things or refresh.vms
+        has_changed = refresh.nodes or refresh.things or refresh.vms or refresh.drift
         if self._is_drafting() and has_changed and not self._recheck_timer.isActive():
             self._recheck_timer.start()
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from itertools import pairwise
 from typing import Any
 
 from msgspec.structs import replace
@@ -149,7 +148,7 @@ class MaintenanceForm(QWidget):
             vbox(self.times_source, hbox(self.last_night, spring()), hbox(self.transcript, spring()), spacing=0)
         )
         add_row(times, self.at_once)
-        self._other_choices = OtherChoiceList(self, self.unmovable, self._remove_choice)
+        self._other_choices = OtherChoiceList(self, self._remove_choice)
         self._protection_area = vbox(spacing=0)
         select_all = link_button(tr("All"), "all nodes", self._select_all)
         select_none = link_button(tr("None"), "no nodes", partial(self._node_list.show_ticks, ()))
@@ -170,12 +169,6 @@ class MaintenanceForm(QWidget):
                 spacing=6,
             )
         )
-        tab_order: list[QWidget] = [self.mode, self.start, self.end, self.install, self.restart]
-        tab_order += [self.last_night, self.transcript, self.at_once]
-        tab_order += [self.moves_back, self.waits, self.protected, self.unmovable]
-        tab_order += [select_all, select_none, self._node_list.list, self._node_list.up, self._node_list.down]
-        for before, after in pairwise(tab_order):
-            QWidget.setTabOrder(before, after)
 
     # Showing
 
@@ -319,8 +312,6 @@ class MaintenanceForm(QWidget):
         self.protection_list = ProtectionList(self._cluster, self._protection, self)
         self.protection_list.chosen.connect(self._on_protection_edited)
         self._protection_area.addWidget(self.protection_list)
-        QWidget.setTabOrder(self.protected, self.protection_list.filter)
-        QWidget.setTabOrder(self.protection_list.filter, self.protection_list.list)
 
     def _close_protection_list(self) -> None:
         if self.protection_list is not None:

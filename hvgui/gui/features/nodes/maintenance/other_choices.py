@@ -49,10 +49,9 @@ OTHER_CHOICES: dict[str, Callable[[Cluster, Any], str]] = {
 class OtherChoiceList:
     """A heading, and a row with a Remove button for each of these choices that isn't at its default."""
 
-    def __init__(self, form: QWidget, tab_after: QWidget, on_remove: Callable[[str], None]) -> None:
-        """`tab_after`: the control before the rows in the tab order. `on_remove` gets the name of a choice."""
+    def __init__(self, form: QWidget, on_remove: Callable[[str], None]) -> None:
+        """`on_remove` gets the name of a choice."""
         self._form = form
-        self._tab_after = tab_after
         self._on_remove = on_remove
         self.heading = Label(tr("Also in this plan"), form, role="section")
         self.heading.setContentsMargins(0, 6, 0, 0)
@@ -79,5 +78,4 @@ class OtherChoiceList:
         remove = tool_button("x", tr("Remove: {what}", what=text), f"remove {name}", partial(self._on_remove, name))
         row.setLayout(hbox((WrappedLabel(text, name=name), 1), remove, margins=0))
         self.layout.addWidget(row)
-        QWidget.setTabOrder(self._tab_after, remove)
         return row

@@ -29,6 +29,7 @@ from hvgui.gui.space.storage_paths import lun_reach, volume_reach
 from hvgui.gui.space.storage_paths_picture import StoragePathsPicture
 from hvgui.gui.space.stored_vms import find_stored_vms
 from hvgui.gui.style.reduced_motion import wants_less_motion
+from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.stored_files import storage_place_at
 from hvgui.gui.widgets.controls import Label, Part, WrappedLabel, hbox, spring, vbox
@@ -65,6 +66,7 @@ class VolumeTab(QScrollArea):
             picture.menu_wanted.connect(self._open_menu)
             picture.item_left.connect(self._choose_volume_again)
         cluster_view.refreshed.connect(self.refresh)
+        cluster_view.measured.connect(self.refresh)
         cluster_view.bridge.pace_changed.connect(self._animate)
         history_of(cluster_view.bridge).past_came.connect(self.refresh)
 
@@ -118,7 +120,7 @@ class VolumeTab(QScrollArea):
     def refresh(self, *_: object) -> None:
         """Show the cluster as it is now."""
         cluster = self._view.cluster
-        if not self.isVisible() or self._ref.kind is Kind.CLUSTER or not exists(cluster, self._ref):
+        if not is_seen(self) or self._ref.kind is Kind.CLUSTER or not exists(cluster, self._ref):
             return
         place = storage_place_at(cluster, self._ref)
         volume = None
@@ -177,7 +179,7 @@ class VolumeTab(QScrollArea):
 
     def _animate(self, *_: object) -> None:
         has_traffic = any(node.bytes_per_second for node in self.reach_picture.reach.nodes)
-        is_moving = has_traffic and self._view.bridge.pace.playing and self.isVisible()
+        is_moving = has_traffic and self._view.bridge.pace.playing and is_seen(self)
         if not is_moving or wants_less_motion():
             self._dots.stop()
         elif not self._dots.isActive():

@@ -25,8 +25,8 @@ from hvgui.gui.jobs.real_writing.views import measured_views
 from hvgui.gui.jobs.views import space_views
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr, vm_count_text
+from hvgui.gui.widgets.answer_view import unscrolled_height
 from hvgui.gui.widgets.controls import vbox, with_name
-from hvgui.gui.widgets.graph_dialog import unscrolled_height
 from hvgui.requests.checks.new_vm_checks import growth_in, needs_by_place
 
 

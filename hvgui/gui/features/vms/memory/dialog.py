@@ -17,7 +17,8 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.graph_dialog import PictureArea, unscrolled_height
+from hvgui.gui.widgets.answer_view import unscrolled_height
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.memory_and_processors import SetMemory

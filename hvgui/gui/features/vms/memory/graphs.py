@@ -230,7 +230,6 @@ class MemoryGraphs(QWidget):
         if self.demand_chart is None:
             self.demand_chart = DemandChart(self._outlook, self)
             self.column.addWidget(self.demand_chart, 2)
-            self.setTabOrder(self.views.node, self.demand_chart)
         self.demand_chart.show()
         self.demand_chart.show_demand(peak)
 

@@ -84,8 +84,8 @@ class SimulatedDemand(QWidget):
         self._mistake = ""
         self._is_typed = False
         accessible_name = tr("Memory demand of the guest")
-        self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", accessible_name)
-        self.slider.setPageStep(_NOTCHES // 12)
+        # Screen readers speak a slider's own number, so it counts MB and not notches.
+        self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", f"{accessible_name}, MB")
         self.amount = with_name(QuantityField(MEMORY, None), "demand", accessible_name)
         self.amount.setFixedWidth(26 * self.fontMetrics().averageCharWidth() + 28)
         patterns = {"": tr("None")} | {preset.id: tr(preset.title) for preset in PRESETS}
@@ -162,8 +162,11 @@ class SimulatedDemand(QWidget):
         reach_bytes = max(1.5 * likely_bytes, demand_bytes)
         self._notch_bytes = MIB * 2 ** max(0, int(log2(reach_bytes / MIB / _NOTCHES)))
         with QSignalBlocker(self.slider):
-            self.slider.setRange(0, ceil(reach_bytes / self._notch_bytes))
-            self.slider.setValue(round(demand_bytes / self._notch_bytes))
+            notch_mib = self._notch_bytes // MIB
+            self.slider.setSingleStep(notch_mib)
+            self.slider.setPageStep(notch_mib * (_NOTCHES // 12))
+            self.slider.setRange(0, notch_mib * ceil(reach_bytes / self._notch_bytes))
+            self.slider.setValue(notch_mib * round(demand_bytes / self._notch_bytes))
         self._show_amount(demand_bytes)
         if isinstance(self.pattern.control, QComboBox):
             # The usual demand may rise and fall too.
@@ -243,11 +246,16 @@ class SimulatedDemand(QWidget):
 
     # Trying
 
-    def _slider_demand(self) -> LoadCurve:
-        return steady_demand(self._outlook.shown_vm, self.slider.value() * self._notch_bytes)
+    @property
+    def _slider_bytes(self) -> int:
+        """The notch that is nearest to the slider's handle."""
+        return round(self.slider.value() * MIB / self._notch_bytes) * self._notch_bytes
 
-    def _follow_slider(self, notch: int) -> None:
-        self._show_amount(notch * self._notch_bytes)
+    def _slider_demand(self) -> LoadCurve:
+        return steady_demand(self._outlook.shown_vm, self._slider_bytes)
+
+    def _follow_slider(self) -> None:
+        self._show_amount(self._slider_bytes)
         if not self.slider.isSliderDown():
             self._pause.start()
             return

@@ -13,7 +13,8 @@ from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, AddDiskJ
 from hvgui.gui.features.storage.disks.add_disk.steps import steps_of
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.widgets.graph_dialog import PictureArea, unscrolled_height
+from hvgui.gui.widgets.answer_view import unscrolled_height
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
