@@ -2,7 +2,7 @@
 
 Qt deletes the item of a widget that leaves its layout, and PySide doesn't notice. If a QObject later gets the same
 address, PySide confuses the two when that object is deleted, and the program crashes. `itemAt` creates such a wrapper,
-and `addLayout` creates one for each item of the inner layout. So only this module calls them, except for
+and `addLayout` may create one for each item of the inner layout. So only this module calls them, except for
 `hbox` and `vbox`, whose layouts have no parent widget yet and wrap nothing.
 """
 

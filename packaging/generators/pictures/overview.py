@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from itertools import pairwise
 
-from PySide6.QtCore import QPoint, QPointF, Qt
+from PySide6.QtCore import QPointF, Qt
 from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent, QImage
 from PySide6.QtWidgets import QApplication
 
@@ -49,8 +49,8 @@ class OverviewScene(Scene):
         data = vms_as_mime((vm,))
         place = target.center().toPoint()
         held = (Qt.DropAction.MoveAction, data, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier)
-        QApplication.sendEvent(cards, QDragEnterEvent(QPoint(place), *held))
-        QApplication.sendEvent(cards, QDragMoveEvent(place, *held))
+        QApplication.sendEvent(cards, QDragEnterEvent(QPointF(place), *held))
+        QApplication.sendEvent(cards, QDragMoveEvent(QPointF(place), *held))
         self._settle(3000)  # for the forecasts of the nodes
         self._record_for(2.5)
         QApplication.sendEvent(cards, QDropEvent(QPointF(place), *held))

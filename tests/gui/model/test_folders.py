@@ -158,7 +158,7 @@ def _drop(window: MainWindow, vms: tuple[VmId, ...], on: Ref) -> None:
     place = QPointF(tree.visualRect(model.index_of_ref(on)).center())
     data = vms_as_mime(vms)
     move, left, none = Qt.DropAction.MoveAction, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
-    QApplication.sendEvent(tree.viewport(), QDragEnterEvent(place.toPoint(), move, data, left, none))
+    QApplication.sendEvent(tree.viewport(), QDragEnterEvent(place, move, data, left, none))
     QApplication.sendEvent(tree.viewport(), QDropEvent(place, move, data, left, none))
 
 

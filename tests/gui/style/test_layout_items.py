@@ -15,11 +15,13 @@ from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from tests.harness.strictness.wrappers import wrapped_items
 
 
-def test_pyside_wraps_the_items_of_a_nested_layout(qtbot):
+def test_pyside_wraps_an_item_that_is_looked_at(qtbot):
     """When this fails, PySide has changed, and `layout_items` may no longer be needed."""
     qtbot.addWidget(window := QWidget())
-    QVBoxLayout(window).addLayout(hbox(QLabel(), spring()))
-    assert len(wrapped_items()) == 2
+    column = QVBoxLayout(window)
+    column.addWidget(QLabel())
+    column.itemAt(0)
+    assert len(wrapped_items()) == 1
 
 
 def test_nesting_keeps_the_order_and_leaves_no_wrappers(qtbot):

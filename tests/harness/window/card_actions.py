@@ -43,8 +43,8 @@ def drag_over(cards: CardsCanvas, vms: tuple[VmId, ...], target: Ref) -> bool:
 def drag_to_point(widget: QWidget, vms: tuple[VmId, ...], point: QPoint) -> bool:
     """Drag the VMs to a point of any widget, and return whether they can be dropped there."""
     data = vms_as_mime(vms)
-    QApplication.sendEvent(widget, QDragEnterEvent(point, Qt.DropAction.MoveAction, data, *_HELD))
-    move = QDragMoveEvent(point, Qt.DropAction.MoveAction, data, *_HELD)
+    QApplication.sendEvent(widget, QDragEnterEvent(QPointF(point), Qt.DropAction.MoveAction, data, *_HELD))
+    move = QDragMoveEvent(QPointF(point), Qt.DropAction.MoveAction, data, *_HELD)
     QApplication.sendEvent(widget, move)
     return move.isAccepted()
 

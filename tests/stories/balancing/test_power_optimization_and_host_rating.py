@@ -7,7 +7,7 @@ from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import QEvent, QPoint, Qt
+from PySide6.QtCore import QEvent, QPointF, Qt
 from PySide6.QtGui import QDragLeaveEvent, QDragMoveEvent, QHelpEvent
 from PySide6.QtWidgets import QApplication, QLabel, QWidget
 from pytestqt.qtbot import QtBot
@@ -210,7 +210,7 @@ def test_dragging_a_vm_over_a_node_shows_its_rating(qtbot: QtBot, furnished: Fur
         place = tree.visualRect(panes.model.index_of_ref(node_ref(NodeId(node)))).center()
         data = vms_as_mime((VmId(0),))
         actions, buttons = Qt.DropAction.MoveAction, Qt.MouseButton.LeftButton
-        tree.dragMoveEvent(QDragMoveEvent(QPoint(place), actions, data, buttons, Qt.KeyboardModifier.NoModifier))
+        tree.dragMoveEvent(QDragMoveEvent(QPointF(place), actions, data, buttons, Qt.KeyboardModifier.NoModifier))
         shown.append(tree.drop_tip.text())
     assert "5 of 5 stars" in shown[0]
     assert "because it is paused" in shown[1]

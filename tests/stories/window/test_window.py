@@ -125,7 +125,7 @@ def test_a_vm_is_dropped_on_a_node_and_the_dialog_asks(qtbot: QtBot, app: Applic
     place = QPointF(tree.visualRect(index).center())
     data = vms_as_mime((vm,))
     move, left, none = Qt.DropAction.MoveAction, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
-    QApplication.sendEvent(tree.viewport(), QDragEnterEvent(place.toPoint(), move, data, left, none))
+    QApplication.sendEvent(tree.viewport(), QDragEnterEvent(place, move, data, left, none))
     QApplication.sendEvent(tree.viewport(), QDropEvent(place, move, data, left, none))
     finish_deferred_work()
     dialogs = [child for child in app.window.findChildren(QDialog) if child.isVisible()]
@@ -266,7 +266,7 @@ def test_an_inventory_dropped_on_the_window_opens_on_health_which_leads_to_its_f
     data.setUrls([QUrl.fromLocalFile(str(file))])
     copy, left, none = Qt.DropAction.CopyAction, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
     before = app.bridge
-    enter = QDragEnterEvent(QPoint(300, 300), copy, data, left, none)
+    enter = QDragEnterEvent(QPointF(300, 300), copy, data, left, none)
     app.window.dragEnterEvent(enter)
     assert enter.isAccepted()
     app.window.dropEvent(QDropEvent(QPointF(300, 300), copy, data, left, none))
