@@ -109,7 +109,7 @@ class Job(QObject, Generic[D]):
         self.is_in_status_line = False
         """Whether the status line reads its answer. A job that is shown in neither place isn't forecast."""
         self.is_picture_still = False
-        """Whether its dialog shows a draft that looks the same while only the clock moves."""
+        """Whether the job's dialog shows a draft that looks the same while only the clock moves."""
         self._crash_message = ""
         self.times = JobTimes(bridge)
         self.readings = JobReadings(bridge, self.times)

@@ -91,7 +91,7 @@ class Refresh(msgspec.Struct):
     is_change: bool = False
     """Whether a record has changed, or a task has ended. Drift and the progress of a migration don't count."""
     drift: bool = False
-    """Whether it's time to check again what depends on memory in use or on used space. See `drift.py`."""
+    """Whether checks that depend on memory in use or on used space are due again. See `drift.py`."""
     replaced: bool = False
     """Whether another moment or branch is shown. In that case everything is listed as changed."""
 

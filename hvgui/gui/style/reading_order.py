@@ -32,7 +32,7 @@ def in_reading_order(widget: QWidget) -> Iterator[QWidget]:
     """Yield a widget, and then all visible ones inside it."""
     yield widget
     children = [child for child in widget.findChildren(QWidget, options=_DIRECT) if _is_shown_inside(child)]
-    layout = cast("QLayout | None", widget.layout())
+    layout = widget.layout()
     laid_out: list[QWidget] = []
     # The layout of a main window leaves out its menu bar.
     if layout is not None and not isinstance(widget, QMainWindow):
@@ -72,7 +72,7 @@ def _by_rows(parts: Sequence[Part]) -> list[Part]:
 
 
 def _is_tab_stop(widget: QWidget) -> bool:
-    if widget.isWindow() or not widget.isEnabled() or cast("QWidget | None", widget.focusProxy()) is not None:
+    if widget.isWindow() or not widget.isEnabled() or widget.focusProxy() is not None:
         return False
     # On a Mac, the user decides whether Tab also stops at controls that a click doesn't focus.
     reaches_all = QGuiApplication.styleHints().tabFocusBehavior() is Qt.TabFocusBehavior.TabFocusAllControls

@@ -81,7 +81,7 @@ def test_size_field_takes_a_comma_but_files_and_flags_do_not(qtbot: QtBot, has_c
     qtbot.keyClick(field, Qt.Key.Key_Return)
     assert (field.text(), field.amount) == ("1536 GB" if has_comma else "1,536 GB", 1.5 * TIB)
     field.setText("2,04 GB")
-    assert field.accessibleDescription() == ("" if has_comma else "= 2.04 GB")
+    assert field.accessibleDescription() == ("A number without a unit means GB." if has_comma else "= 2.04 GB")
     assert parse_bytes("1.500 GB") == 1.5 * GIB
     with pytest.raises(ValueError, match="isn't a size"):
         parse_bytes("1,5 GB")

@@ -32,7 +32,7 @@ class RangeForecasts(QObject):
         super().__init__(parent)
         self._bridge = bridge
         self._vms = {vm: bridge.cluster.vms.get(vm) for vm in vms}
-        """Their last records."""
+        """The last record of each VM."""
         self.is_seen = True
         """False while the dialog is minimized. Time alone then doesn't renew them."""
         self.failure = ""
