@@ -33,7 +33,8 @@ USUAL_STATES = ("lab", "practice", "migrate")
 SAMPLE = "medium-business-4"
 _SETTLING_SECONDS = 0.1 if IS_TINY else 4.0
 """The window asks for Health's report and for forecasts in its first seconds."""
-_PATIENCE_SECONDS = 120
+_PIECE_SECONDS = 3.0
+_PATIENCE_SECONDS = 240
 
 
 class UntouchedWindow:
@@ -79,9 +80,11 @@ class UntouchedWindow:
 
         self.app.open(WhatToOpen(is_practice=True))
         self._wait_for(lambda: self.window.panes is not None)
-        self._wait_for(lambda: IS_TINY or self.app.bridge.cluster.tasks)
         self._wait_for(lambda: IS_TINY or not self._is_preloading())
         self.run(_SETTLING_SECONDS / 4)
+
+    def wait_for_migration(self) -> None:
+        self._wait_for(lambda: any(task.kind.is_migration for task in self.app.bridge.cluster.tasks.values()))
 
     def _open_migrate(self) -> None:
         from hvgui.gui.model.objects import vm_ref  # noqa: PLC0415
@@ -118,13 +121,19 @@ def measure_here(state: str, seconds: float) -> tuple[float, float]:
     """Return the share of a core of all processes, and that of the window's thread."""
     window = UntouchedWindow()
     window.enter(state)
-    began = time.monotonic()
-    all_before = time.process_time() + _worker_seconds()
-    thread_before = time.thread_time()
-    window.run(seconds)
-    thread_seconds = time.thread_time() - thread_before
-    all_seconds = time.process_time() + _worker_seconds() - all_before
-    elapsed = time.monotonic() - began
+    elapsed = all_seconds = thread_seconds = 0.0
+    while elapsed < seconds:
+        if state == "practice":
+            window.wait_for_migration()  # The pauses between two migrations don't count.
+        workers_before = _worker_seconds()
+        began = time.monotonic()
+        process_before = time.process_time()
+        thread_before = time.thread_time()
+        window.run(min(seconds, _PIECE_SECONDS))
+        thread_seconds += time.thread_time() - thread_before
+        all_seconds += time.process_time() - process_before
+        elapsed += time.monotonic() - began
+        all_seconds += _worker_seconds() - workers_before
     window.close()
     return all_seconds / elapsed, thread_seconds / elapsed
 
@@ -152,7 +161,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("states", nargs="*", metavar="STATE", help=f"any of {', '.join(STATES)}")
     parser.add_argument("--against", type=Path, metavar="CHECKOUT", help="a checkout to compare with")
-    parser.add_argument("--seconds", type=float, default=20.0)
+    parser.add_argument("--seconds", type=float, default=30.0)
     parser.add_argument("--here", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if unknown := set(options.states) - set(STATES):

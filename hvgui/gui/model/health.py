@@ -30,6 +30,8 @@ if TYPE_CHECKING:
 _SOON_MS = 100
 _AFTER_CHANGE_MS = 1_500
 _AFTER_TIME_MS = 15_000
+_AFTER_REAL_TIME_MS = 60_000
+"""A lab that isn't sped up drifts no faster than a real cluster."""
 _AFTER_DRIFT_MS, _DRIFT_PAUSE_FACTOR = 180_000, 50
 """A followed cluster without a change is checked again after this time, or this many times as long as that took."""
 _PAUSE_FACTOR = 8
@@ -115,7 +117,9 @@ class HealthMonitor(QObject):
     def follow(self, *, is_change: bool) -> None:
         """Look again soon after a change, or else much later, because only time has passed."""
         if self._bridge.following is None:
-            wait_ms = _AFTER_CHANGE_MS if is_change else _AFTER_TIME_MS
+            pace = self._bridge.pace
+            drift_ms = _AFTER_REAL_TIME_MS if pace.playing and pace.wanted_speed == 1.0 else _AFTER_TIME_MS
+            wait_ms = _AFTER_CHANGE_MS if is_change else drift_ms
             self._look.refresh_in(max(self._pause_ms, wait_ms))
         elif is_change:
             self._look.refresh_in(max(self._pause_ms, _AFTER_CHANGE_MS))

@@ -64,7 +64,9 @@ class MigratePage(Page):
         self._lay_out()
         self.planner.changed.connect(self.changed)
         form.changed.connect(self._plan_anew)
-        if cluster_view is not None:
+        if cluster_view is None:  # Only a view tells a change from drift.
+            job.bridge.cluster_changed.connect(self._on_any_change)
+        else:
             cluster_view.refreshed.connect(self._on_refresh)
         job.bridge.world_replaced.connect(self.recheck)
         self._plan_anew()
@@ -103,6 +105,9 @@ class MigratePage(Page):
     def _plan_anew(self) -> None:
         if not self._is_resting:
             self.planner.plan_anew(self.form.choices)
+
+    def _on_any_change(self) -> None:
+        self._on_refresh(Refresh(is_change=True))
 
     def _on_refresh(self, refresh: Refresh) -> None:
         if self._is_resting or refresh.replaced:
