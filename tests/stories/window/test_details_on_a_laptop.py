@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hvgui.gui.graphs.axes import Ruler
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.widgets.graph_dialog import PictureArea
 from tests.harness.window.user_actions import run_command, select_object
 
 SAMPLE = "small-business"
@@ -14,7 +14,7 @@ SAMPLE = "small-business"
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.add-disk", "file.import-vm", "vm.memory"])
-def test_foot_of_the_picture_stays_in_view(app, qtbot, command):
+def test_axes_stay_in_view(app, qtbot, command):
     select_object(app, vm_ref(next(vm.id for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")))
     run_command(app, command)
     qtbot.waitUntil(lambda: any(dialog.isVisible() for dialog in app.window.findChildren(JobDialog)))
@@ -27,6 +27,7 @@ def test_foot_of_the_picture_stays_in_view(app, qtbot, command):
     details.links[0].click()
     qtbot.waitUntil(lambda: details.open_height > 0)
     qtbot.wait_for_answers()
-    (area,) = (area for area in dialog.answer.findChildren(PictureArea) if area.isVisible())
-    assert area.verticalScrollBar().value() == area.verticalScrollBar().maximum()
+    qtbot.waitUntil(lambda: any(ruler.isVisible() for ruler in dialog.findChildren(Ruler)))
+    rulers = [ruler for ruler in dialog.findChildren(Ruler) if ruler.isVisible()]
+    qtbot.waitUntil(lambda: all(ruler.visibleRegion().boundingRect() == ruler.rect() for ruler in rulers))
     dialog.close()

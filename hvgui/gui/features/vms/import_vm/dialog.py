@@ -103,7 +103,7 @@ class ImportDialog(JobDialog[ImportJob]):
         super().__init__(context, job, page, picture)
         graphs = ImportGraphs(job, page.form.source, picture.viewport())
         picture.set_content(graphs)
-        self.keep_room_for(graphs.graph, graphs.height_without_bar)
+        self.answer.keep_room_for_picture(graphs.height_without_bar)
         graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
         self._left_side = page
         self.form = page.form
