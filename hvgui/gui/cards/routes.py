@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise
 from typing import Any
 
 import msgspec
@@ -284,10 +285,16 @@ def _paint_ends(painter: QPainter, route: Route, inks: CardStyle, sight: QRegion
 
 
 def _dots_of(route: Route, seconds: float) -> Iterator[QPointF]:
-    along = seconds * _DOT_PIXELS_PER_SECOND % _DOT_DISTANCE
-    while along < route.length:
-        yield route.path.pointAtPercent(route.path.percentAtLength(along))
-        along += _DOT_DISTANCE
+    """Walk along the line's corners. Qt would measure all of its curves again for each dot."""
+    ahead = seconds * _DOT_PIXELS_PER_SECOND % _DOT_DISTANCE
+    for polygon in route.path.toSubpathPolygons():
+        for start, end in pairwise(polygon.toList()):
+            piece = QLineF(start, end)
+            length = piece.length()
+            while ahead < length:
+                yield piece.pointAt(ahead / length)
+                ahead += _DOT_DISTANCE
+            ahead -= length
 
 
 def area_of_dots(routes: tuple[Route, ...], seconds: float) -> QRegion:
