@@ -22,7 +22,7 @@ from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import tr
 
 MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
-_FRAME_MS, _DOTS_MS = 16, 33
+_FRAME_MS, _DOTS_MS = 16, 50
 _MAX_REDRAWN = 5
 """Maximum number of small cards redrawn per frame. Others show their previous picture for a few more frames."""
 _MAX_FIRST_DRAWN = 8
