@@ -7,7 +7,7 @@ A deciding fact isn't known                                gray
 No VM is interrupted                                       green
 =========================================================  =====
 
-What the user has asked for is no harm, and neither is lost redundancy.
+What the user has asked for is no harm, and neither is lost redundancy, nor what would happen without the job.
 """
 
 from __future__ import annotations
@@ -121,6 +121,8 @@ class Harm(msgspec.Struct, frozen=True):
     """The VMs whose blackout isn't known, because their memory wasn't read."""
     caveats: tuple[Remark, ...] = ()
     """What the simulation doesn't show: the faults that endanger the job, what isn't known, and plain notes."""
+    anyway: tuple[VmHarm, ...] = ()
+    """What happens to other VMs with or without the job, the worst first. It doesn't color the job."""
 
     @property
     def rating(self) -> Rating:
@@ -149,6 +151,11 @@ class Harm(msgspec.Struct, frozen=True):
         """Return whether a VM stays down."""
         return bool(self.vms) and self.vms[0].is_lasting
 
+    @property
+    def blackouts(self) -> Harm:
+        """Return a copy of the harm with only what clients notice of migrations."""
+        return self.filter_vms(lambda entry: entry.kind.is_blackout)
+
     def with_vms(self, vms: Iterable[VmHarm]) -> Harm:
         """Return a copy of the harm with these VMs. Of a VM that is listed twice, the worse entry counts."""
         worst: dict[VmId, VmHarm] = {}
@@ -166,7 +173,8 @@ class Harm(msgspec.Struct, frozen=True):
         """Return the forecast for a job that begins at another moment."""
         delay_ns = asked_ns - self.asked_ns
         vms = tuple(replace(entry, began_ns=entry.began_ns + delay_ns) for entry in self.vms)
-        return replace(self, vms=vms, asked_ns=asked_ns)
+        anyway = tuple(replace(entry, began_ns=entry.began_ns + delay_ns) for entry in self.anyway)
+        return replace(self, vms=vms, anyway=anyway, asked_ns=asked_ns)
 
 
 NO_HARM = Harm()

@@ -31,8 +31,12 @@ HARM = "harm"
 DATA_LOSS = "data-loss"
 LOST_REDUNDANCY = "lost-redundancy"
 """The code of a note on what could no longer fail afterward."""
+ANYWAY = "anyway"
+"""The code of the note on what would happen without the job too."""
 CLIENTS_NOTICE = "clients-notice"
 """The code of a headline that says so of a migration. A remedy is searched for it."""
+OF_HARM = (HARM, ANYWAY)
+"""The codes of the sentences that `rated` adds."""
 _ABOUT_FURTHER_FAILURES = (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES, Aspect.POOL_RESERVE, Aspect.RULES)
 _REDUNDANT_UNLESS_RED = (Aspect.QUORUM, Aspect.POOL_HEALTH)
 _NO_SPARE_VOTE = "no-spare-vote"
@@ -118,7 +122,19 @@ def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
         brief = extended(brief, [Remark(Rating.UNKNOWN, _NOT_FORECAST)])
     elif harm.rating.rank > brief.rating.rank:
         brief = replace(brief, rating=harm.rating)
-    return with_redundancy_second(with_matching_figures(brief))
+    brief = with_redundancy_second(with_matching_figures(brief))
+    if text := anyway_text(harm, now_ns):
+        brief = extended(brief, [Remark(NEUTRAL, text, ANYWAY)])
+    return brief
+
+
+def anyway_text(harm: Harm, now_ns: int | None = None) -> str:
+    """Return the one line on what happens with or without a job, or an empty string. `now_ns`: None for a draft."""
+    if not harm.anyway:
+        return ""
+    groups = [list(alike) for _, alike in groupby(harm.anyway, key=lambda entry: entry.badness)]
+    what = ", and ".join(_headline(alike, harm.asked_ns, now_ns) for alike in groups)
+    return f"{what}, with or without this job. {harm.anyway[0].cause}".rstrip()
 
 
 def with_agreed_harm(result: Brief, agreed: Harm) -> Brief:
@@ -170,8 +186,8 @@ def clients_brief(
     `is_invented`: the conditions are only tried, so the answer says what would happen.
     """
     mood = _WOULD if is_invented else _WILL
-    if harm.vms:
-        groups = [list(alike) for _, alike in groupby(harm.vms, key=lambda entry: entry.kind)]
+    if noticed := harm.blackouts.vms:
+        groups = [list(alike) for _, alike in groupby(noticed, key=lambda entry: entry.kind)]
         first, *others = (
             _noticed_text(alike, mood, max_names, knows_clients=knows_clients, names_vms=names_vms) for alike in groups
         )
@@ -206,7 +222,8 @@ def clients_sentences(harm: Harm, *, is_real: bool, when: str = "") -> str:
 
 def longest_blackout_text(harm: Harm, *, is_real: bool) -> str:
     """Format the longest of the blackouts that clients notice."""
-    longest = max(harm.vms, key=lambda entry: worst_blackout_seconds(entry.seconds or 0.0, entry.time_range))
+    blackouts = harm.blackouts.vms
+    longest = max(blackouts, key=lambda entry: worst_blackout_seconds(entry.seconds or 0.0, entry.time_range))
     return blackout_text(longest.seconds or 0.0, longest.time_range, is_real=is_real)
 
 
@@ -228,7 +245,7 @@ def led_by_harm(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
     # A warning that has foreseen the harm names the same cause, and also says what to do.
     if warning := next((remark for remark in brief.remarks if first.cause and first.cause in remark.text), None):
         brief = with_quiet_line(brief, warning)
-    return extended(brief, (replace(remark, text=as_sentence(remark.text)) for remark in others))
+    return extended(brief, (Remark(remark.rating, as_sentence(remark.text), HARM) for remark in others))
 
 
 def under_headline(brief: Brief, headline: Brief) -> Brief:
@@ -262,7 +279,8 @@ def reasons_of_job(told: Brief, worse: Assessment, covered: Iterable[Aspect], wh
     """
     in_summary = {reason.text for reason in told.reasons}
     consequences = {remark.text for remark in forecast_remarks(worse)}
-    reasons = [reason for reason in told.reasons if reason.text not in consequences]
+    # The job's own answer gets the sentences on its harm from `rated`.
+    reasons = [reason for reason in told.reasons if reason.text not in consequences and reason.code not in OF_HARM]
     for trouble in varied(worse.without(*covered).troubles):
         text = trouble.forecast or trouble.sentence
         if text in in_summary or text == told.sentence:

@@ -18,14 +18,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, ClassVar, Generic, Self, TypeVar, final
 
-from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import NO_HARM, Harm
-from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, vms_sharing_room
@@ -473,10 +471,7 @@ class Job(QObject, Generic[D]):
         draft = self.draft
         if draft.obstacle or draft.input_error or draft.is_checking:
             return None
-        harm = self.forecast_harm() if draft.requests else NO_HARM
-        if harm is not None and any(problem.code == DATA_LOSS for problem in draft.problems):
-            return replace(harm, loses_data=True)
-        return harm
+        return self.forecast_harm() if draft.requests else NO_HARM
 
     @final
     def helped_vms(self) -> frozenset[VmId]:

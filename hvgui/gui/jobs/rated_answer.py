@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.brief import Brief, Remark
+from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import rated, with_agreed_harm, with_matching_figures, with_redundancy_second
 from hvgui.cluster.results.rating import NEUTRAL, Rating
@@ -35,6 +35,9 @@ def rated_answer(job: Job[Any], brief: Brief) -> Brief:
         return _rated_after_sending(job, brief, harm)
     if brief.rating is Rating.BAD and blockers(job.draft.problems):
         harm = replace(harm, fails=True)  # A part of the draft is refused, and the forecast only has the rest.
+    if harm.rating.rank > brief.rating.rank:
+        # The color must never lack its reason.
+        brief = extended(brief, (caveat for caveat in harm.caveats if caveat.rating is not NEUTRAL))
     return rated(brief, harm)
 
 

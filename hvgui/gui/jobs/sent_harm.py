@@ -43,6 +43,8 @@ class SentHarm(QObject):
         """Start with the harm of the draft. None: it was sent without a forecast, or from elsewhere."""
         self._has_forecast = forecast is not None
         self._harm = (forecast or NO_HARM).beginning_at(self._job.bridge.time_ns)
+        # The warnings of the checks are about the decision, which has been made.
+        self._harm = replace(self._harm, caveats=(), unjudged=())
         self._has_answer = False
         self._warned = {(entry.vm, entry.kind) for entry in self._harm.vms if not entry.is_lasting}
         self._seen_down.clear()
@@ -148,7 +150,10 @@ class SentHarm(QObject):
         self._note_returns()
         happened = [entry for entry in self._harm.vms if self._has_happened(entry, preview.asked_ns)]
         coming = preview.harm or NO_HARM
-        own = [entry for entry in coming.vms if not self._is_other_part(entry)]
+        # The forecast of a running job can't leave the job out, so the draft tells what would happen anyway.
+        anyway = {(entry.vm, entry.kind) for entry in self._harm.anyway}
+        caused = (entry for entry in coming.vms if (entry.vm, entry.kind) not in anyway)
+        own = [entry for entry in caused if not self._is_other_part(entry)]
         self._harm = replace(self._harm, resumable=coming.resumable).with_vms((*happened, *own))
         self._job.update()
 

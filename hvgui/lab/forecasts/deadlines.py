@@ -6,6 +6,8 @@ from collections.abc import Callable
 
 HORIZON_SECONDS = 86_400.0
 """Simulated time after which a run is abandoned."""
+MAX_WATCH_SECONDS = 6.0
+"""Processor time for the minutes after a job, and for the same minutes without it."""
 
 
 def deadline_check(deadline: float, pause: Callable[[], None] | None, clock: Callable[[], float]) -> Callable[[], bool]:

@@ -21,15 +21,13 @@ from hvgui.cluster.rules.measurements.time_ranges import time_range_of, unmeasur
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
-from hvgui.engine import run
+from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.aftermath import aftermath_of, why_these_nodes
-from hvgui.lab.forecasts.consequences import consequences
-from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
-from hvgui.lab.forecasts.finding_remarks import with_rating_of_job
+from hvgui.lab.forecasts.deadlines import MAX_WATCH_SECONDS, deadline_check
+from hvgui.lab.forecasts.forecast_rating import with_rating_of_job
 from hvgui.lab.forecasts.guessed_times import doubt_of, model_span, with_time_range
-from hvgui.lab.forecasts.harm_watch import HarmWatch
+from hvgui.lab.forecasts.job_trial import JobTrial
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.checks.drain_checks import stay_lines, still_there, why_it_stays
 from hvgui.requests.core.problems import is_unknown
@@ -58,51 +56,49 @@ def forecast_drain(
     request: Drain | tuple[Drain, ...],
     pause: Callable[[], None] | None,
     clock: Callable[[], float],
-    on_end: Callable[[World, Recorder], None] = lambda _world, _recorder: None,
 ) -> Forecast:
     """Return the forecast of one drain, or of several that are requested at once. The simulation isn't changed."""
     began_seconds = clock()
     recorder = Recorder()
     fork = world.fork()
     drains = drains_in(request)
+    trial = JobTrial(fork, drains, recorder, start=world)
     outcomes = []
     for drain in drains:
-        outcome = run.apply(fork, drain, recorder)
+        outcome = trial.apply(drain)
         if not outcome.accepted:
             return Forecast("refused", " ".join(str(problem) for problem in outcome.problems), outcome.problems)
         outcomes.append(outcome)
 
     nodes = {drain.node for drain in drains}
-    is_late = deadline_check(began_seconds + MAX_DRAIN_SECONDS, pause, clock)
-    horizon_ns = world.now_ns + nanoseconds(HORIZON_SECONDS)
-    run.advance_to(fork, horizon_ns, recorder, lambda: is_late() or nodes.isdisjoint(fork.drains))
+    trial.run_to_end(deadline_check(began_seconds + MAX_DRAIN_SECONDS, pause, clock))
+    is_late = deadline_check(clock() + MAX_WATCH_SECONDS, pause, clock)
 
     results = (operation_result(fork, outcome.operation) for outcome in outcomes)
     moves = tuple(task for task in recorder.tasks if task.source in nodes and task.source != task.target)
     seconds = in_seconds(fork.now_ns - world.now_ns)
     result = next((result for result in results if result != "succeeded"), "succeeded")
-    problems = tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems))
-    harm = HarmWatch(world, drains).harm_of_drain(fork, recorder, problems, result)
     leaving = {vm for node in nodes for vm in world.cluster.vms_on(node)}
     uncertainties = drain_uncertainties(world.cluster, leaving)[:1]
-    if not any(map(is_unknown, problems)):
-        harm = replace(harm, caveats=(*harm.caveats, *(Remark(Rating.UNKNOWN, text) for text in uncertainties)))
     draft = Forecast(
         result,
         "",
-        problems,
-        harm=harm,
+        trial.problems,
         duration_seconds=model_span(seconds),
         tasks=moves,
-        consequences=consequences(world.cluster, fork, moves),
+        consequences=trial.find_consequences(is_late, moves),
         is_of_cluster=True,
         aftermath=aftermath_of(world.cluster, fork),
     )
     if result != "unfinished":
         draft = with_time_range(draft, time_range_of(world.cluster, moves, seconds))
     message, brief = _message_and_brief(draft, world, fork, drains, recorder.events, uncertainties)
-    on_end(fork, recorder)
-    return replace(draft, message=message, brief=brief, seconds_of_work=clock() - began_seconds)
+
+    harm = trial.find_harm(is_late)
+    if not any(map(is_unknown, trial.problems)):
+        harm = replace(harm, caveats=(*harm.caveats, *(Remark(Rating.UNKNOWN, text) for text in uncertainties)))
+    brief = with_rating_of_job(brief, harm, _result_text(result, seconds, moves, draft.time_range))
+    return replace(draft, message=message, brief=brief, harm=harm, seconds_of_work=clock() - began_seconds)
 
 
 def drain_uncertainties(cluster: Cluster, vms: Collection[VmId] | None = None) -> list[str]:
@@ -119,7 +115,7 @@ def _message_and_brief(
     events: Sequence[Event],
     uncertainties: Sequence[str],
 ) -> tuple[str, Brief]:
-    """Return a drain's forecast in words: as running text, and as the brief that dialogs show."""
+    """Return a drain's forecast in words: as running text, and as a brief that its harm has yet to rate."""
     before = world.cluster
     text = _result_text(draft.result, in_seconds(fork.now_ns - world.now_ns), draft.tasks, draft.time_range)
     left_behind = [sentence for drain in drains for sentence in _left_behind(fork, drain, events)]
@@ -149,8 +145,7 @@ def _message_and_brief(
     if estimate := unmeasured_speed_text(before, draft.tasks):
         basis = Detail(basis.link, (estimate, *basis.lines))
     details = (why_these_nodes(draft.consequences), basis)
-    brief = with_rating_of_job(brief_of(text, rating, remarks, details), draft.harm)
-    return " ".join(filter(None, sentences)), brief
+    return " ".join(filter(None, sentences)), brief_of(text, rating, remarks, details)
 
 
 def _controllers_text(after: Cluster, moves: Sequence[Task]) -> str:

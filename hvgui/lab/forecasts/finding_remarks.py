@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, extended, judged
 from hvgui.cluster.results.harm import Harm, HarmKind
-from hvgui.cluster.results.harm_answer import at_most_amber, clients_sentences, rated
+from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.verdict import FailureVerdict
@@ -122,15 +122,6 @@ def with_caveats(brief: Brief, harm: Harm) -> Brief:
     distinct = dict.fromkeys((*with_them.remarks, *brief.remarks))
     all_remarks = sorted(distinct, key=lambda remark: -remark.rating.rank)
     return replace(with_them, remarks=tuple(all_remarks))
-
-
-def with_rating_of_job(brief: Brief, harm: Harm) -> Brief:
-    """Return a forecast's own words with its caveats, in the color that the dialog of its job has."""
-    brief = with_caveats(brief, harm)
-    rating = rated(brief, harm).rating
-    if rating is not Rating.BAD:
-        brief = at_most_amber(brief)
-    return replace(brief, rating=rating)
 
 
 def with_rating_of_failure(brief: Brief, harm: Harm, verdict: FailureVerdict) -> Brief:

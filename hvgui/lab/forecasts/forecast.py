@@ -28,7 +28,7 @@ from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state.world import Recorder, World
+from hvgui.engine.state.world import World
 from hvgui.lab.failures.trial import FailureTrial, try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of, failure_brief, host_failure_brief, judge_trial
 from hvgui.lab.forecasts.cluster_wide import (
@@ -36,15 +36,15 @@ from hvgui.lab.forecasts.cluster_wide import (
     affects_whole_cluster,
     cluster_forecast_text,
     failure_forecast,
-    is_over,
 )
 from hvgui.lab.forecasts.combined import forecast_together
 from hvgui.lab.forecasts.consequences import MaintenanceWatch, consequences
-from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
+from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, MAX_WATCH_SECONDS, deadline_check
 from hvgui.lab.forecasts.drains import drains_in, forecast_drain
 from hvgui.lab.forecasts.growth import growth_forecast_text
 from hvgui.lab.forecasts.guessed_times import MODEL_SHARE
-from hvgui.lab.forecasts.reduced_world import Asked, competes_with, nodes_that_matter
+from hvgui.lab.forecasts.job_trial import JobTrial
+from hvgui.lab.forecasts.reduced_world import Asked, competes_with, nodes_that_matter, only_migrates
 from hvgui.lab.forecasts.summary import ForecastRun, summarize_runs
 from hvgui.lab.forecasts.vms import MemoryRecorder, forecast_snapshot_request, recorder_for
 from hvgui.lab.messages.frames import Forecast
@@ -82,7 +82,7 @@ def forecast_of(data: bytes, request: Asked, pause: Callable[[], None] | None = 
     """Return the forecast of a request for a `reduced_state`. `pause` is called between steps and may wait."""
     world = saved_world.restore(data)
     is_whole = nodes_that_matter(world.cluster, request) >= world.cluster.nodes.keys()
-    return forecast(world, request, pause=pause, is_whole=is_whole)
+    return forecast(world, request, pause=pause, is_whole=is_whole, watches=not only_migrates(request))
 
 
 def forecast(
@@ -94,21 +94,21 @@ def forecast(
     pause: Callable[[], None] | None = None,
     clock: Callable[[], float] = time.thread_time,
     is_whole: bool = True,
-    on_end: Callable[[World, Recorder], None] = lambda _world, _recorder: None,
+    watches: bool = True,
 ) -> Forecast:
     """Try the request on copies of the simulation, which isn't changed.
 
     The first run goes on until the request's work ends, the horizon is reached, or `MAX_SECONDS` are used up. Further
     runs are only made while there is time left. `pause` is called between steps and may wait. `is_whole`: the
-    simulation has all VMs, so that N-1 capacity can be checked. `on_end` is given the copy in which drains or a single
-    request have ended, to use after the forecast.
+    simulation has all VMs, so that N-1 capacity can be checked. `watches`: the harm covers the minutes afterward,
+    and isn't just what clients notice of the requests' own migrations.
     """
     if drains := drains_in(request):
-        return forecast_drain(world, drains, pause, clock, on_end)
+        return forecast_drain(world, drains, pause, clock)
     if failures := _failures_in(request):
         return _forecast_failure(world, failures, horizon_seconds, pause, clock, is_whole=is_whole)
     if isinstance(request, tuple):
-        return forecast_together(world, request, horizon_seconds, pause, clock, is_whole=is_whole)
+        return forecast_together(world, request, horizon_seconds, pause, clock, is_whole=is_whole, watches=watches)
     if unknown := request.why_not_simulated(world.cluster):
         brief = Brief(str(unknown), Rating.UNKNOWN, code=unknown.code)
         return Forecast("unfinished", f"Not simulated: {request.title(world.cluster)}.", (unknown,), brief=brief)
@@ -122,11 +122,15 @@ def forecast(
         fork = world.fork() if is_first else world.fork(other_seed(world.seed, number))
         watch = MaintenanceWatch(world.cluster) if isinstance(request, PatchNodes) else None
         recorder = recorder_for(fork, request)
+        trial = JobTrial(fork, (request,), recorder, start=world)
         is_late = deadline_check(deadline, _between_steps(watch, fork, pause), clock)
-        result = _run_once(fork, request, recorder, horizon_seconds, is_late)
+        result = _run_once(trial, recorder, horizon_seconds, is_late)
         if is_first and result.accepted:
-            on_end(fork, recorder)
-            result = _with_consequences(result, request, world.cluster, fork, watch, is_whole=is_whole)
+            watch_began = clock()
+            is_late = deadline_check(watch_began + MAX_WATCH_SECONDS, pause, clock)
+            result = _with_consequences(result, trial, watch, is_late, is_whole=is_whole)
+            result = replace(result, harm=trial.find_harm(is_late) if watches else trial.find_blackouts())
+            deadline += clock() - watch_began  # The further runs keep their time.
         # A reduced world doesn't know what else is running alongside tasks on other nodes.
         result = replace(result, ended=tuple(task for task in result.ended if competes_with(task, nodes)))
         if is_first or result.task is not None:
@@ -143,17 +147,17 @@ def forecast(
 
 def _with_consequences(
     result: ForecastRun,
-    request: Request,
-    before: Cluster,
-    after: World,
+    trial: JobTrial,
     watch: MaintenanceWatch | None,
+    is_late: Callable[[], bool],
     *,
     is_whole: bool,
 ) -> ForecastRun:
     """Add to a run what has become worse in it, and where the VMs are afterward."""
+    (request,) = trial.requests
     # The forecast of a single task has its own text about clients.
     tasks_with_clients = result.ended if affects_whole_cluster(request) else ()
-    worsening = consequences(before, after, tasks_with_clients, failures=is_whole)
+    worsening = trial.find_consequences(is_late, tasks_with_clients, failures=is_whole)
     if isinstance(request, ShutDownCluster):
         # That everything else stops is its purpose.
         worsening = replace(worsening, statements=worsening.about(Aspect.POOL))
@@ -161,7 +165,7 @@ def _with_consequences(
         worsening = watch.added_to(worsening)
     result = replace(result, consequences=worsening)
     if result.course is not None and result.course.result != "unfinished":
-        result = replace(result, aftermath=aftermath_of(before, after))
+        result = replace(result, aftermath=aftermath_of(trial.start.cluster, trial.fork))
     return result
 
 
@@ -247,28 +251,19 @@ def other_seed(seed: int, number: int) -> int:
 
 
 def _run_once(
-    fork: World,
-    request: Request,
-    recorder: MemoryRecorder,
-    horizon_seconds: float,
-    is_late: Callable[[], bool],
+    trial: JobTrial, recorder: MemoryRecorder, horizon_seconds: float, is_late: Callable[[], bool]
 ) -> ForecastRun:
-    outcome = run.apply(fork, request, recorder)
+    fork = trial.fork
+    began_ns = trial.asked_ns
+    (request,) = trial.requests
+    outcome = trial.apply(request)
     if not outcome.accepted:
         return ForecastRun(False, outcome.problems, task=None, begun=False, ended=(), message="")
     is_cluster_wide = affects_whole_cluster(request)
-    began_ns = fork.now_ns
-    takes_time = outcome.task is not None or is_cluster_wide
-    seconds = horizon_seconds if takes_time else min(AFTERMATH_SECONDS, horizon_seconds)
-
-    def should_stop() -> bool:
-        if is_late():
-            return True
-        if is_cluster_wide:
-            return is_over(fork, request)
-        return _find_task(recorder.tasks, outcome.task) is not None
-
-    run.advance_to(fork, fork.now_ns + nanoseconds(seconds), recorder, should_stop)
+    trial.run_to_end(is_late, horizon_seconds)
+    if outcome.task is None and not is_cluster_wide:
+        aftermath_ns = began_ns + nanoseconds(min(AFTERMATH_SECONDS, horizon_seconds))
+        run.advance_to(fork, max(fork.now_ns, aftermath_ns), recorder, is_late)
     return ForecastRun(
         accepted=True,
         problems=outcome.problems,

@@ -5,14 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from msgspec.structs import replace
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Guess, TaskKind
-from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import Brief, brief_of, forecast_remarks, rests_on
-from hvgui.cluster.results.harm_answer import clients_brief, remarks_on_job
-from hvgui.cluster.results.rating import Rating, worst_rating
+from hvgui.cluster.results.harm_answer import clients_brief
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
@@ -21,19 +16,13 @@ from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_forecast_seconds, format_seconds
 from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown
 from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster
-from hvgui.lab.forecasts.finding_remarks import faults_among, with_rating_of_job
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
-from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import StopClusterService
-from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
-from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 
-RATINGS = {"succeeded": Rating.GOOD, "failed": Rating.BAD, "unfinished": Rating.WARNING, "refused": Rating.BAD}
-"""The rating of each result of a forecast, before its consequences are counted."""
 SAME_SHARE = 0.15
 """A range narrower than this share of its midpoint is shown as a single value."""
 
@@ -54,34 +43,6 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
             return will_fail(forecast.message)
         case _:
             return _success_text(cluster, request, forecast)
-
-
-def forecast_brief(text: str, forecast: Forecast, worsening: Assessment) -> Brief:
-    """Return a forecast's text with the problems that the request causes, and only the first of its caveats.
-
-    That one is a fault which can keep the job from working, and so precedes equally serious consequences.
-    """
-    rating = RATINGS[forecast.result]
-    interrupts = forecast.snapshots is not None and forecast.snapshots.interrupts
-    if forecast.stay_offline or forecast.harm.vms or interrupts:
-        rating = worst_rating(rating, Rating.WARNING)
-    elif forecast.harm.unjudged:
-        rating = worst_rating(rating, Rating.UNKNOWN)
-    faults = [fault for fault in faults_among(forecast.problems) if fault in forecast.harm.caveats]
-    return brief_of(text, rating, (*faults[:1], *forecast_remarks(worsening)), (rests_on(worsening),))
-
-
-def is_job_that_moves_vms(request: Request) -> bool:
-    """Return whether a request is rated by its harm, as a drain is. For a setting, lost redundancy is a warning."""
-    return isinstance(request, LiveMigrate | QuickMigrate | MoveVm | ShutDownNode | ResumeNode)
-
-
-def brief_of_moves(text: str, forecast: Forecast, worsening: Assessment) -> Brief:
-    """Return the text of a job that moves VMs, with its problems and caveats, in the color of its harm."""
-    # A summary that names the harm has to stay the headline, so it begins with the color of that harm.
-    rating = replace(forecast.harm, caveats=()).rating
-    brief = brief_of(text, rating, remarks_on_job(worsening), (rests_on(worsening),))
-    return with_rating_of_job(brief, forecast.harm)
 
 
 def will_fail(message: str) -> str:
@@ -146,20 +107,22 @@ def _blackout_text(cluster: Cluster, forecast: Forecast, blackout: Span) -> str:
 
 
 def _clients_text(cluster: Cluster, forecast: Forecast) -> str:
-    if not forecast.harm.vms:
+    noticed = forecast.harm.blackouts.vms
+    if not noticed:
         return ""
-    is_counted = counts_clients(cluster, (forecast.harm.vms[0].vm,))
+    is_counted = counts_clients(cluster, (noticed[0].vm,))
     losses = coming_losses(forecast, TaskKind.LIVE_MIGRATION, is_counted=is_counted)
     return f" {' '.join(losses) or clients_brief(forecast.harm, is_real=is_imported(cluster)).summary}"
 
 
 def coming_losses(forecast: Forecast, kind: TaskKind, *, is_counted: bool) -> list[str]:
     """Return the sentences on what clients lose in the migration of one VM."""
-    if not forecast.harm.vms or (forecast.time_range is not None and forecast.time_range.is_assumed):
+    noticed = forecast.harm.blackouts.vms
+    if not noticed or (forecast.time_range is not None and forecast.time_range.is_assumed):
         return []  # They would only describe the stand-in.
     losses = []
     count = forecast.connections_lost
-    is_certain = forecast.harm.vms[0].loses_connections
+    is_certain = noticed[0].loses_connections
     if is_certain and is_counted:
         losses.append(f"{count:,} {plural(count, 'connection', 'connections')} will be lost.")
     elif count:

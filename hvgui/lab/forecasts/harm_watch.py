@@ -92,9 +92,13 @@ class HarmWatch:
         stops_cluster = self._had_quorum and not self._stops_all and not quorum_status(world.cluster).active
         return Harm(asked_ns=self._asked_ns, stops_cluster=stops_cluster, is_complete=is_complete).with_vms(entries)
 
+    def harm_so_far(self, world: World, so_far: Recorder) -> Harm:
+        """Return the harm up to now, without letting time pass."""
+        return self.harm(world, so_far, None, lambda: True)
+
     def harm_of_drain(self, world: World, so_far: Recorder, problems: Iterable[Problem], result: str) -> Harm:
         """Return the harm of a drain up to now, with the `problems` of its check. `result`: as in a `Forecast`."""
-        harm = self.harm(world, so_far, None, lambda: True)
+        harm = self.harm_so_far(world, so_far)
         caveats = caveats_of_many_moves(problems)
         return replace(harm, fails=result == "failed", is_complete=result != "unfinished", caveats=caveats)
 

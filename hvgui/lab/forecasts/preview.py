@@ -42,11 +42,10 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
 from hvgui.engine.storage import rebalance
 from hvgui.engine.storage.io import IoMetrics
-from hvgui.lab.forecasts.consequences import consequences
-from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
+from hvgui.lab.forecasts.deadlines import MAX_WATCH_SECONDS, deadline_check
 from hvgui.lab.forecasts.drains import drains_in
 from hvgui.lab.forecasts.forecast import forecast
-from hvgui.lab.forecasts.harm_watch import HarmWatch
+from hvgui.lab.forecasts.job_trial import JobTrial
 from hvgui.lab.forecasts.paused_vms import PausedVmsTrial
 from hvgui.lab.forecasts.vms import forecast_snapshot_request
 from hvgui.lab.messages.frames import Forecast, SnapshotForecast
@@ -127,7 +126,7 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     then: tuple[Request, ...] = ()
     """Requests that are made when the first ones are complete, such as a change that needs a VM off."""
     assesses: bool = False
-    """Whether the answer says what the requests make worsening."""
+    """Whether the answer says what the requests make worse."""
     awaited: tuple[TaskId, ...] = ()
     """Tasks that began before and are followed to their end too."""
     finds_harm: bool = False
@@ -162,7 +161,7 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     phases: tuple[tuple[Phase, int], ...] = ()
     """The phases that its task entered, with their times in nanoseconds."""
     consequences: Assessment = Assessment()
-    """What is worsening once the requests are complete, if the question `assesses`."""
+    """What is worse once the requests are complete, if the question `assesses`."""
     time_range: TimeRange | None = None
     """The range of `duration_seconds`, if a real cluster's speed is a guess."""
     migrations: tuple[Task, ...] = ()
@@ -222,12 +221,12 @@ class _SampledMoment:
 class _Recording(Recorder):
     """Records the metrics of a question as time series, and the progress of its migration."""
 
-    def __init__(self, world: World, question: PreviewQuestion, begun: set[TaskId]) -> None:
-        """`begun`: the tasks of the requests, which the trial keeps up to date."""
+    def __init__(self, world: World, question: PreviewQuestion) -> None:
         super().__init__()
         self._metrics = question.metrics
         self._vms = frozenset(question.vms)
-        self._begun = begun
+        self.begun: set[TaskId] = set()
+        """The tasks of the requests, which the trial keeps up to date."""
         self._first_second = self._second = world.now_ns // NANOSECONDS
         self._stride = 1
         self._max_points = question.max_points
@@ -287,7 +286,7 @@ class _Recording(Recorder):
         self.rows[-1][self._metrics.index(BytesLeft())] = self._bytes_left(world)
 
     def _own_tasks(self, world: World) -> list[Task]:
-        return [task for task in world.cluster.tasks.values() if task.id in self._begun or task.vm in self._vms]
+        return [task for task in world.cluster.tasks.values() if task.id in self.begun or task.vm in self._vms]
 
     def _bytes_left(self, world: World) -> float:
         return sum(bytes_left(world, task.id) for task in self._own_tasks(world))
@@ -341,22 +340,19 @@ def preview(
         return _preview_of_pool(fork, question, pause, clock)
     if question.metrics == (UnprotectedBytes(),):
         return _preview_of_rebuild(fork, question, pause, clock)
-    trial = _Trial(fork, question, pause, clock)
-    before = fork.cluster.fork() if question.assesses else None
+    trial = _RecordedTrial(fork, question, pause, clock)
     snapshots = None
     if question.assesses and len(question.requests) == 1:
         snapshots = forecast_snapshot_request(fork, question.requests[0], clock)
     refusals = trial.carry_out()
     if refusals is not None:
         return _refused(trial.asked_ns, refusals, question.metrics)
-    duration_seconds = None
-    if trial.is_complete():
-        duration_seconds = in_seconds(fork.now_ns - trial.asked_ns)
-    worsening = Assessment() if before is None else consequences(before, fork)
+    duration_seconds = trial.job.duration_seconds
+    worsening = trial.find_consequences()
     if duration_seconds is not None:
         trial.record_until(max(question.min_seconds, duration_seconds + question.seconds_after))
     result = trial.result(duration_seconds, worsening)
-    return msgspec.structs.replace(result, snapshots=snapshots, harm=trial.harm(duration_seconds))
+    return msgspec.structs.replace(result, snapshots=snapshots, harm=trial.find_harm())
 
 
 def _refused(asked_ns: int, refusals: tuple[Problem, ...], metrics: tuple[Metric, ...] = ()) -> Preview:
@@ -368,7 +364,7 @@ def _preview_of_pool(
     fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
 ) -> Preview:
     """Simulate until the copying has begun, and go on at that speed, because the rest can take many hours."""
-    trial = _Trial(fork, msgspec.structs.replace(question, metrics=()), pause, clock)
+    trial = _RecordedTrial(fork, msgspec.structs.replace(question, metrics=()), pause, clock)
     refusals = trial.carry_out()
     if refusals is not None:
         return _refused(trial.asked_ns, refusals)
@@ -379,7 +375,8 @@ def _preview_of_pool(
     trial.record_until(in_seconds(begins_ns - trial.asked_ns) + 1.0)
     progress = copy_progress(fork.cluster.pool, fork.now_ns)
     passed_seconds = in_seconds(fork.now_ns - trial.asked_ns)
-    harm = trial.harm(passed_seconds)
+    trial.job.ended_ns = fork.now_ns  # The minutes that count begin with the copying.
+    harm = trial.find_harm()
     if not size_bytes:
         return Preview(trial.asked_ns, (), np.zeros(0), {}, 0.0, harm=harm)
     seconds = [0.0, passed_seconds]
@@ -397,7 +394,7 @@ def _preview_of_rebuild(
     fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
 ) -> Preview:
     """Simulate until failed drives are back or retired, and `min_seconds` have passed. The repair keeps its speed."""
-    trial = _Trial(fork, msgspec.structs.replace(question, metrics=()), pause, clock)
+    trial = _RecordedTrial(fork, msgspec.structs.replace(question, metrics=()), pause, clock)
     refusals = trial.carry_out()
     if refusals is not None:
         return _refused(trial.asked_ns, refusals)
@@ -432,14 +429,9 @@ def _preview_of_emptying(
     world: World, requests: tuple[Request, ...], pause: Callable[[], None], clock: Callable[[], float]
 ) -> Preview:
     request = requests[0] if len(requests) == 1 else requests
-    watch = HarmWatch(world, requests)
-    ends: list[tuple[World, Recorder]] = []
-    answer = forecast(world, request, pause=pause, clock=clock, on_end=lambda *end: ends.append(end))
+    answer = forecast(world, request, pause=pause, clock=clock)
     if answer.result == "refused":
         return _refused(world.now_ns, answer.problems)
-    ((after, recorder),) = ends
-    ended_ns = None if answer.result == "unfinished" else after.now_ns
-    harm = watch.harm(after, recorder, ended_ns, deadline_check(clock() + MAX_WORK_SECONDS, pause, clock))
     duration_seconds = None
     if answer.result != "unfinished" and answer.duration_seconds is not None:
         duration_seconds = answer.duration_seconds.middle
@@ -453,12 +445,12 @@ def _preview_of_emptying(
         time_range=answer.time_range,
         migrations=tuple(task for task in answer.tasks if task.kind.is_migration),
         forecast=answer,
-        harm=msgspec.structs.replace(harm, fails=answer.result == "failed"),
+        harm=answer.harm,
     )
 
 
-class _Trial:
-    """Makes the requests of a question in a copy of the simulation, and follows their tasks."""
+class _RecordedTrial:
+    """The trial of a question's requests, with the time series that the question asks for."""
 
     def __init__(
         self, fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
@@ -469,14 +461,11 @@ class _Trial:
         self._pause = pause
         self._clock = clock
         self._deadline = clock() + MAX_WORK_SECONDS
-        self._old_vms = set(fork.cluster.vms)
-        self._new_vms = set[VmId]()
-        self._begun: set[TaskId] = set(question.awaited)
-        self._recording = _Recording(fork, question, self._begun)
+        self._recording = _Recording(fork, question)
+        requests = (*question.requests, *question.then)
+        self.job = JobTrial(fork, requests, self._recording, awaited=question.awaited)
+        self._recording.begun = self.job.begun
         self._recording.add_point(fork)
-        self._harm_watch = None
-        if question.requests or question.finds_harm:
-            self._harm_watch = HarmWatch(fork, (*question.requests, *question.then), question.awaited)
         self._relief = None
         if question.helped or question.relieved is not None:
             self._relief = PausedVmsTrial(fork.cluster, question.relieved, question.helped)
@@ -488,27 +477,21 @@ class _Trial:
             return refusals
         self._recording.note_bytes_left(self._fork)
         self._follow_migration()
-        self._new_vms = self._fork.cluster.vms.keys() - self._old_vms
-        self._run_to_completion()
-        if self._question.then and self.is_complete():
+        self.job.run_to_end(self._is_late)
+        if self._question.then and self.job.ended_ns is not None:
             refusals = self._apply_all(self._question.then)
             if refusals is None:
-                self._run_to_completion()
+                self.job.run_to_end(self._is_late)
         self._recording.note_bytes_left(self._fork)
-        if self._relief is not None and self.is_complete():
+        if self._relief is not None and self.job.ended_ns is not None:
             self._relief.note_end(self._fork)
         return refusals
 
-    def is_complete(self) -> bool:
-        """Return whether all tasks and operations of the requests have ended."""
-        cluster = self._fork.cluster
-        # The start of a new VM follows its import as a task of its own.
-        for task in cluster.tasks.values():
-            if task.vm in self._new_vms and task.kind is TaskKind.START:
-                self._begun.add(task.id)
-        if not self._begun.isdisjoint(cluster.tasks):
-            return False
-        return all(operation.id not in self._begun for operation in cluster.operations.running)
+    def find_consequences(self) -> Assessment:
+        """Return what the requests have made worse, if the question asks that."""
+        if not self._question.assesses:
+            return Assessment()
+        return self.job.find_consequences(self._is_late)
 
     def record_until(self, seconds: float) -> None:
         """Let time pass until so long after the first request."""
@@ -519,7 +502,7 @@ class _Trial:
         question = self._question
         recording = self._recording
         vms = self._fork.cluster.vms.values()
-        tasks = tuple(task for task in recording.tasks if task.id in self._begun)
+        tasks = self.job.tasks
         migrations = tuple(task for task in recording.tasks if task.kind.is_migration)
         time_range = None
         if duration_seconds is not None and all(task.state is TaskState.SUCCEEDED for task in tasks):
@@ -534,7 +517,7 @@ class _Trial:
             duration_seconds,
             tasks,
             tuple(recording.events),
-            tuple(vm for vm in vms if vm.id in question.vms or vm.id not in self._old_vms),
+            tuple(vm for vm in vms if vm.id in question.vms or vm.id not in self.job.start.cluster.vms),
             progress=tuple(recording.progress),
             phases=tuple(recording.phases),
             consequences=worsening,
@@ -543,19 +526,15 @@ class _Trial:
             storage_loads={san: LoadSeries(seconds, loads) for san, loads in recording.loads.items()},
         )
 
-    def harm(self, duration_seconds: float | None) -> Harm | None:
+    def find_harm(self) -> Harm | None:
         """Return the harm of the requests. That lets more time pass, so it comes last."""
-        if self._harm_watch is None:
+        if not self._question.requests and not self._question.finds_harm:
             return None
-        ended_ns = None
-        if duration_seconds is not None:
-            ended_ns = self.asked_ns + nanoseconds(duration_seconds)
-        is_late = deadline_check(self._clock() + MAX_WORK_SECONDS, self._pause, self._clock)
-        harm = self._harm_watch.harm(self._fork, self._recording, ended_ns, is_late)
+        is_late = deadline_check(self._clock() + MAX_WATCH_SECONDS, self._pause, self._clock)
+        harm = self.job.find_harm(is_late)
         if self._relief is not None:
             harm = self._relief.added_to(harm, is_late)
-        own_tasks = (task for task in self._recording.tasks if task.id in self._begun)
-        return msgspec.structs.replace(harm, fails=any(task.state is TaskState.FAILED for task in own_tasks))
+        return harm
 
     def _merges(self) -> Iterator[Task]:
         """Deleting a checkpoint is an operation, which waits for merges that no request has begun."""
@@ -563,7 +542,7 @@ class _Trial:
             request.vm for request in self._question.requests if isinstance(request, DeleteSnapshot | MergeSnapshots)
         }
         for task in self._recording.tasks:
-            if task.kind is TaskKind.MERGE and task.vm in vms and task.id not in self._begun:
+            if task.kind is TaskKind.MERGE and task.vm in vms and task.id not in self.job.begun:
                 yield task
 
     def _failbacks(self, migrations: tuple[Task, ...]) -> tuple[Task, ...]:
@@ -573,11 +552,9 @@ class _Trial:
     def _apply_all(self, requests: tuple[Request, ...]) -> tuple[Problem, ...] | None:
         """Make requests until one is refused, and return why."""
         for request in requests:
-            outcome = run.apply(self._fork, request, self._recording)
+            outcome = self.job.apply(request)
             if not outcome.accepted:
                 return outcome.problems
-            self._begun.update(task_id for task_id in (outcome.task, outcome.operation) if task_id is not None)
-            run.advance_to(self._fork, self._fork.now_ns, self._recording)  # as the lab does before the next request
         return None
 
     def _follow_migration(self) -> None:
@@ -586,12 +563,7 @@ class _Trial:
         vm = cluster.vms.get(migrating) if migrating is not None else None
         if vm is not None and vm.task in cluster.tasks:
             self._recording.migration = cluster.tasks[vm.task]
-            self._begun.add(vm.task)
-
-    def _run_to_completion(self) -> None:
-        if not self.is_complete():
-            horizon_ns = self.asked_ns + nanoseconds(HORIZON_SECONDS)
-            run.advance_to(self._fork, horizon_ns, self._recording, lambda: self._is_late() or self.is_complete())
+            self.job.begun.add(vm.task)
 
     def _is_late(self) -> bool:
         self._pause()

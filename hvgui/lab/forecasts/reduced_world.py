@@ -24,7 +24,7 @@ from hvgui.lab.forecasts.cluster_wide import (
 from hvgui.lab.forecasts.storage import Variant, with_storage
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
@@ -83,6 +83,12 @@ def nodes_that_matter(cluster: Cluster, request: Asked) -> set[NodeId]:
 def competes_with(task: Task, nodes: AbstractSet[NodeId]) -> bool:
     """Return whether a task competes with the work of these nodes."""
     return task.kind is not TaskKind.LIVE_MIGRATION or task.source in nodes or task.target in nodes
+
+
+def only_migrates(request: Asked) -> bool:
+    """Return whether all requests are migrations, of which the window only asks the figures and the blackouts here."""
+    requests = request if isinstance(request, tuple) else (request,)
+    return all(isinstance(part, LiveMigrate | QuickMigrate | MoveVm) for part in requests)
 
 
 def _nodes_named(cluster: Cluster, request: Request) -> list[NodeId]:

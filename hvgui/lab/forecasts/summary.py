@@ -10,8 +10,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
-from hvgui.cluster.results.brief import Brief, Remark
-from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict
 from hvgui.cluster.rules.blackout import harm_of_moves
@@ -21,18 +21,17 @@ from hvgui.lab.forecasts.cluster_wide import (
 )
 from hvgui.lab.forecasts.finding_remarks import (
     caveats_of,
-    caveats_of_many_moves,
     restart_warnings,
     with_caveats,
     with_rating_of_failure,
 )
-from hvgui.lab.forecasts.forecast_text import brief_of_moves, describe_forecast, forecast_brief, is_job_that_moves_vms
+from hvgui.lab.forecasts.forecast_rating import rate_forecast
+from hvgui.lab.forecasts.forecast_text import describe_forecast
 from hvgui.lab.forecasts.growth import outgrows_pool
 from hvgui.lab.forecasts.guessed_times import MODEL_SHARE, doubt_of, real_blackout, with_time_range
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
 from hvgui.requests.core.problems import Problem, is_unknown
 from hvgui.requests.core.request import Request
-from hvgui.requests.nodes.shutdown import ShutDownNode
 
 MODEL_BLACKOUT_SHARE = 0.15
 MODEL_BLACKOUT_SECONDS = 0.05
@@ -64,6 +63,8 @@ class ForecastRun(msgspec.Struct, frozen=True):
     """Only set for a failure."""
     verdict: FailureVerdict | None = None
     """Only set for the failure of nodes or of a place in a cluster."""
+    harm: Harm | None = None
+    """Only set for a job that was accepted."""
 
 
 def summarize_runs(
@@ -87,15 +88,7 @@ def summarize_runs(
     draft = replace(draft, memory=first.memory, snapshots=snapshots, looked_ahead_seconds=first.followed_seconds)
     warnings = restart_warnings(cluster, first.ended)
     problems = tuple(dict.fromkeys((*warnings, *draft.problems)))
-    harm = draft.harm if first.course is None else harm_of_moves(cluster, first.ended)
-    harm = replace(
-        harm,
-        fails=draft.result in ("failed", "refused"),
-        is_complete=draft.result != "unfinished" and first.brief is None,
-        caveats=_caveats(request, first, warnings),
-    )
-    if isinstance(request, ShutDownNode) and first.aftermath is not None:
-        harm = _with_offline_vms(harm, cluster, first.aftermath)
+    harm = _find_harm(cluster, draft, first, warnings)
     draft = replace(draft, harm=harm)
     # The sentence on a failure names the VMs that stay offline itself.
     other_consequences = first.consequences
@@ -104,13 +97,12 @@ def summarize_runs(
     text = growth_text or describe_forecast(cluster, request, draft)
     if first.brief is not None and first.verdict is not None:
         brief = with_rating_of_failure(first.brief, harm, first.verdict)
-    elif is_job_that_moves_vms(request):
-        brief = brief_of_moves(text, draft, other_consequences)
+    elif first.brief is not None:
+        brief = with_caveats(first.brief, harm)
     else:
-        brief = first.brief or forecast_brief(text, draft, other_consequences)
+        brief = rate_forecast((request,), text, draft, other_consequences)
         if growth_text and brief.rating is Rating.GOOD and outgrows_pool(cluster, request):
             brief = replace(brief, rating=Rating.WARNING)
-        brief = with_caveats(brief, harm)
     return replace(
         draft,
         problems=problems,
@@ -122,23 +114,22 @@ def summarize_runs(
     )
 
 
-def _with_offline_vms(harm: Harm, cluster: Cluster, aftermath: Aftermath) -> Harm:
-    """Add the VMs that stay down with their node to the harm of the migrations."""
-    offline = (
-        VmHarm(vm, cluster.vms[vm].name, HarmKind.STOP, harm.asked_ns, None, is_part_of_job=True)
-        for vm in aftermath.offline
+def _find_harm(cluster: Cluster, draft: Forecast, first: ForecastRun, on_restarts: Sequence[Problem]) -> Harm:
+    """Return the harm of a job's trial, or else that of a refusal or a failure. `on_restarts`: further warnings."""
+    fails = draft.result in ("failed", "refused")
+    if first.harm is not None:
+        harm = replace(first.harm, fails=fails or first.harm.fails)
+        harm = replace(harm, caveats=(*caveats_of(on_restarts), *harm.caveats))
+        # Further runs may have found a longer blackout than the first.
+        return harm.with_vms((*draft.harm.vms, *harm.vms))
+    # The other warnings of a failure announce what its forecast tells.
+    unknowns = filter(is_unknown, first.problems if first.accepted else ())
+    return replace(
+        harm_of_moves(cluster, first.ended),
+        fails=fails,
+        is_complete=draft.result != "unfinished" and first.brief is None,
+        caveats=caveats_of((*on_restarts, *unknowns)),
     )
-    return harm.with_vms((*harm.vms, *offline))
-
-
-def _caveats(request: Request, first: ForecastRun, on_restarts: Sequence[Problem]) -> tuple[Remark, ...]:
-    problems = first.problems if first.accepted else ()
-    if isinstance(request, ShutDownNode):
-        return caveats_of_many_moves((*on_restarts, *problems), stops_nodes=True)
-    if first.course is not None:
-        # The other warnings of a failure, or of work on the whole cluster, announce what its forecast tells.
-        problems = tuple(filter(is_unknown, problems))
-    return caveats_of((*on_restarts, *problems))
 
 
 def _forecast_without_task(first: ForecastRun) -> Forecast:

@@ -21,7 +21,7 @@ from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.storage_checks import save_room_warnings
 from hvgui.requests.core.needs import Facts
-from hvgui.requests.core.problems import Problem, vm_names, warning
+from hvgui.requests.core.problems import FORCED_SHUTDOWN, Problem, vm_names, warning
 
 RESUMING_VERSION = 8.0
 """Below this configuration version, saved memory doesn't resume on updated hosts with current processors.
@@ -94,7 +94,7 @@ def forced_shutdown_warning(subject: str) -> Problem:
     """Return what forcing a shutdown can cost. `subject` names the VMs."""
     text = f"Forcing the shutdown may turn {subject} off, and unsaved data is lost."
     why = "A guest gets five minutes to save its data, and none if it's locked or doesn't answer."
-    return warning("data-loss", f"{text} {why}", cause="forced-shutdown")
+    return warning("data-loss", f"{text} {why}", cause=FORCED_SHUTDOWN)
 
 
 def _has_stopped_answering(vm: VirtualMachine) -> bool:

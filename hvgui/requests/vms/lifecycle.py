@@ -58,7 +58,7 @@ from hvgui.requests.checks.witness_checks import witness_vm_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import ROOM_FOR_VMS, STATES, Facts, Needs
 from hvgui.requests.core.powershell import get_vm, is_2012, on_role, shut_down_guest, truth, vm_by_wmi
-from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, vm_names, warning
+from hvgui.requests.core.problems import UNSAVED_WORK, Problem, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 
 INTERRUPTS_SHUTDOWN = "interrupts-shutdown"
@@ -285,7 +285,7 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         """Warn of the data that is lost."""
         lost = "its saved state" if vm.state is VmState.SAVED else "data that its guest hasn't written to disk"
-        data_loss = warning("data-loss", f"{vm.name} will lose {lost}.")
+        data_loss = warning("data-loss", f"{vm.name} will lose {lost}.", cause=UNSAVED_WORK)
         merge = (*lost_checkpoint_warnings(cluster, vm), *stop_merge_warnings(cluster, (vm,)))
         return (*super().further_problems(cluster, vm), data_loss, *merge)
 
@@ -373,7 +373,8 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         """Warn of lost data, and check the memory and space of a start: Dynamic Memory may have given them away."""
-        lost = warning("data-loss", f"{vm.name} will lose data that its guest hasn't written to disk.")
+        text = f"{vm.name} will lose data that its guest hasn't written to disk."
+        lost = warning("data-loss", text, cause=UNSAVED_WORK)
         space = (*start_room_problems(cluster, vm), *unread_memory_file_warnings(cluster, vm))
         return (*super().further_problems(cluster, vm), lost, *self._memory_problems(cluster, vm), *space)
 

@@ -19,7 +19,7 @@ from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, TurnOffVm
 from hvgui.requests.vms.settings import SetNotes
-from tests.harness.answers.harmed_labs import SUBJECT, san_lab
+from tests.harness.answers.harmed_labs import san_lab
 from tests.harness.clusters.small_cluster import small_record, small_vm
 
 FIRST = VmId(0)
@@ -31,7 +31,7 @@ def _harm(world, *requests):
 
 @pytest.mark.parametrize("request_", [ShutDownVm(FIRST), TurnOffVm(FIRST), ShutDownCluster()], ids=repr)
 def test_stop_that_was_asked_for_is_no_harm(request_):
-    assert _harm(new_world(small_record()), request_).rating is Rating.GOOD
+    assert _harm(new_world(small_record()), request_).vms == ()
 
 
 def test_stop_that_was_asked_for_earlier_is_no_harm():
@@ -66,5 +66,5 @@ def test_copy_that_finds_no_memory_does_not_start():
 
 
 def test_pause_after_the_end_of_the_job_counts():
-    (entry,) = _harm(new_world(san_lab("tight", seed=0)), SetNotes(SUBJECT, "Harmless")).vms
+    (entry,) = _harm(new_world(san_lab("tight", seed=0)), SetNotes(VmId(5), "The writer")).vms
     assert (entry.kind, entry.is_lasting, entry.full_volume) == (HarmKind.PAUSE, True, VolumeId(1))

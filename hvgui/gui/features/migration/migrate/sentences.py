@@ -93,7 +93,7 @@ def brief_before(
     blackout_seconds = middle_of(forecast.blackout_seconds)
     in_all_seconds = middle_of(forecast.duration_seconds)
     time = whole_time(in_all_seconds, forecast.time_range)
-    harm = forecast.harm
+    harm = forecast.harm.blackouts
     if not blackout_seconds and not harm.vms:
         return Brief(tr("{vm} moves to {node}", vm=vm, node=node), Rating.GOOD, figures=(time,))
     blackout = forecast_blackout_text(blackout_seconds, in_all_seconds, forecast.time_range, is_real=is_real)

@@ -1,0 +1,155 @@
+"""Tries a job on a copy of the simulation. Dialogs, confirmations and Python all get its end and its harm from here."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Sequence
+from functools import cached_property
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.harm import SECONDS_AFTER_JOB, Harm
+from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import in_seconds, nanoseconds
+from hvgui.engine import run
+from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
+from hvgui.lab.forecasts.harm_watch import HarmWatch
+from hvgui.lab.forecasts.job_caveats import caveats_of_job, loses_stored_data
+from hvgui.lab.forecasts.without_job import CourseWithoutJob
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+
+class JobTrial:
+    """Call `apply` for each request, then `run_to_end`, `find_consequences` and last `find_harm`.
+
+    All but `find_consequences` change the fork.
+    """
+
+    def __init__(
+        self,
+        fork: World,
+        requests: Sequence[Request],
+        recorder: Recorder,
+        *,
+        start: World | None = None,
+        awaited: Collection[TaskId] = (),
+    ) -> None:
+        """`start`: what `fork` is a copy of, if the caller has that. `awaited`: the work of a job that is running."""
+        self.fork = fork
+        self.start = fork.fork() if start is None else start
+        """The simulation before the job, which is never changed."""
+        self.requests = tuple(requests)
+        self.recorder = recorder
+        self.asked_ns = fork.now_ns
+        self.ended_ns: int | None = None
+        """When the job was complete. None: the trial hasn't reached that."""
+        self.begun = set(awaited)
+        """The tasks and operations that belong to the job."""
+        self._awaited = tuple(awaited)
+        self._asked_tasks: set[TaskId] = set()
+        self._problems: list[Problem] = []
+
+    def apply(self, request: Request) -> run.Outcome:
+        """Make one of the job's requests."""
+        outcome = run.apply(self.fork, request, self.recorder)
+        self._problems += outcome.problems
+        if outcome.accepted:
+            self.ended_ns = None
+            if outcome.task is not None:
+                self._asked_tasks.add(outcome.task)
+            self.begun.update(work for work in (outcome.task, outcome.operation) if work is not None)
+            run.advance_to(self.fork, self.fork.now_ns, self.recorder)  # as the lab does before the next request
+        return outcome
+
+    def run_to_end(self, is_late: Callable[[], bool], horizon_seconds: float = HORIZON_SECONDS) -> None:
+        """Let time pass until the job is complete, `is_late` says so, or the horizon is reached."""
+        horizon_ns = self.asked_ns + nanoseconds(horizon_seconds)
+        while not self._is_complete():
+            run.advance_to(self.fork, horizon_ns, self.recorder, lambda: is_late() or self._is_complete())
+            if not self._is_complete():
+                return
+            # That has stopped in the middle of a moment, whose rest reports the last task and may begin another.
+            run.advance_to(self.fork, self.fork.now_ns, self.recorder)
+        self.ended_ns = self.fork.now_ns
+        # A migration is only reported once the video of its clients has recovered.
+        if not self._are_tasks_reported():
+            until_ns = self.ended_ns + nanoseconds(SECONDS_AFTER_JOB)
+            run.advance_to(self.fork, until_ns, self.recorder, lambda: is_late() or self._are_tasks_reported())
+
+    @property
+    def duration_seconds(self) -> float | None:
+        """How long the job has taken. None: the trial hasn't reached its end."""
+        return None if self.ended_ns is None else in_seconds(self.ended_ns - self.asked_ns)
+
+    @property
+    def problems(self) -> tuple[Problem, ...]:
+        """What the checks of the requests have said, each thing once."""
+        return tuple(dict.fromkeys(self._problems))
+
+    @property
+    def tasks(self) -> tuple[Task, ...]:
+        """The job's tasks that have ended, in that order."""
+        return tuple(task for task in self.recorder.tasks if task.id in self.begun)
+
+    def find_consequences(
+        self, is_late: Callable[[], bool], ended: Iterable[Task] = (), *, failures: bool = True
+    ) -> Assessment:
+        """Return what the job has made worse so far. `ended` and `failures` are as in `consequences`."""
+        worse = consequences(self.start.cluster, self.fork, ended, failures=failures)
+        if not self.requests:
+            return worse
+        return self._without_job.keep_caused_statements(worse, self.fork, is_late)
+
+    def find_harm(self, is_late: Callable[[], bool]) -> Harm:
+        """Let the minutes after the job pass, and return what the job answers for."""
+        watch = HarmWatch(self.start, self.requests, self._awaited)
+        harm = watch.harm(self.fork, self.recorder, self.ended_ns, is_late)
+        # A job that is already running can't be left out.
+        if self.requests or not self._awaited:
+            harm = self._without_job.keep_caused_harm(harm, watch, self.fork, is_late)
+        return self._with_checks(harm)
+
+    def find_blackouts(self) -> Harm:
+        """Return only the harm of the job's own migrations, for a simulation that lacks the VMs of other nodes."""
+        harm = harm_of_moves(self.start.cluster, self.tasks)
+        return self._with_checks(replace(harm, asked_ns=self.asked_ns, is_complete=self.ended_ns is not None))
+
+    def _with_checks(self, harm: Harm) -> Harm:
+        """Return the harm to VMs with what the job's checks and its own work add: caveats, lost data, and failure."""
+        moves = (task for task in self.tasks if task.kind.is_migration)
+        return replace(
+            harm,
+            fails=self._has_failed(),
+            loses_data=any(map(loses_stored_data, self._problems)),
+            unjudged=harm_of_moves(self.start.cluster, moves).unjudged,
+            caveats=caveats_of_job(self.requests, self.problems),
+        )
+
+    @cached_property
+    def _without_job(self) -> CourseWithoutJob:
+        return CourseWithoutJob(self.start, self.requests)
+
+    def _has_failed(self) -> bool:
+        works = (*self.tasks, *self.fork.cluster.operations.ended)
+        return any(work.id in self.begun and work.state is TaskState.FAILED for work in works)
+
+    def _are_tasks_reported(self) -> bool:
+        return self._asked_tasks <= {task.id for task in self.recorder.tasks}
+
+    def _is_complete(self) -> bool:
+        cluster = self.fork.cluster
+        # The start of a new VM follows its import as a task of its own.
+        for task in cluster.tasks.values():
+            if task.kind is TaskKind.START and self._is_new(task.vm):
+                self.begun.add(task.id)
+        if not self.begun.isdisjoint(cluster.tasks):
+            return False
+        return all(operation.id not in self.begun for operation in cluster.operations.running)
+
+    def _is_new(self, vm: VmId) -> bool:
+        return vm not in self.start.cluster.vms
