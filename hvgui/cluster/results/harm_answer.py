@@ -118,6 +118,8 @@ def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
         brief = led_by(brief, replace(warning, rating=Rating.BAD))
     if _needs_headline(brief, harm):
         brief = led_by_harm(brief, harm, now_ns)
+    elif now_ns is None and harm.vms and not (brief.code or harm.fails):
+        brief = replace(brief, code=_code_of(harm))  # The job's own words tell it.
     if harm.rating is Rating.UNKNOWN and not harm.is_complete:
         brief = extended(brief, [Remark(Rating.UNKNOWN, _NOT_FORECAST)])
     elif harm.rating.rank > brief.rating.rank:
@@ -348,6 +350,10 @@ def _amber_figures(brief: Brief) -> tuple[Figure, ...]:
 
 def _amber_for_red(rating: Rating) -> Rating:
     return Rating.WARNING if rating is Rating.BAD else rating
+
+
+def _code_of(harm: Harm) -> str:
+    return CLIENTS_NOTICE if harm.vms[0].kind.is_blackout else HARM
 
 
 def _needs_headline(brief: Brief, harm: Harm) -> bool:

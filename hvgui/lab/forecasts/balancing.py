@@ -13,14 +13,13 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
-from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.engine import run
 from hvgui.engine.balancing.planner import ProgressCallback, Wish, plan
 from hvgui.engine.balancing.score import present_loads, usual_loads
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.forecasts.harm_watch import HarmWatch
+from hvgui.lab.forecasts.finding_remarks import caveats_of_many_moves
+from hvgui.lab.forecasts.job_trial import JobTrial
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 __all__ = [
@@ -38,7 +37,6 @@ MAX_TRIAL_STEPS = 10_000
 
 They take a few seconds. A limit in time would make the plan depend on the computer.
 """
-_HORIZON_NS = 86_400 * NANOSECONDS
 _ESTIMATED = "the times of moves that weren't simulated are those of a rough estimate"
 
 
@@ -65,9 +63,8 @@ def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: Pro
     """Return the plan with the times that its moves have on a copy of the simulation."""
     if not estimated.moves:
         return estimated
-    fork = world.fork()
-    watch = HarmWatch(fork, ())
-    recorder = Recorder()
+    requests = [request_for_move(move) for move in estimated.moves]
+    trial = JobTrial(world.fork(), requests, Recorder(), start=world)
     steps = 0
 
     def is_late() -> bool:
@@ -81,32 +78,21 @@ def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: Pro
     for number in range(1, estimated.rounds + 1):
         round_moves = estimated.round_of(number)
         if not is_late():
-            round_moves = _try_round(fork, round_moves, recorder, is_late)
+            round_moves = _try_round(trial, round_moves, is_late)
         moves += round_moves
         seconds += max(move.seconds for move in round_moves)
     assessment = estimated.assessment
     if any(move.task is None for move in moves):
         assessment = replace(assessment, assumed=(*assessment.assumed, _ESTIMATED))
-    harm = watch.harm(fork, recorder, None if is_late() else fork.now_ns, is_late)
+    harm = replace(trial.find_harm(is_late), caveats=caveats_of_many_moves(trial.problems))
     return replace(estimated, moves=tuple(moves), seconds=seconds, assessment=assessment, harm=harm)
 
 
-def _try_round(
-    fork: World, moves: Sequence[PlannedMove], recorder: Recorder, is_late: Callable[[], bool]
-) -> tuple[PlannedMove, ...]:
-    """Run one round to its end in `fork`, and return its moves with the times that they had."""
-    earlier_count = len(recorder.tasks)
-    task_ids = []
-    for move in moves:
-        task_ids.append(run.apply(fork, request_for_move(move), recorder).task)
-        run.advance_to(fork, fork.now_ns, recorder)  # as the lab does before the next request
-
-    def should_stop() -> bool:
-        return fork.cluster.tasks.keys().isdisjoint(task_ids) or is_late()
-
-    if not should_stop():
-        run.advance_to(fork, fork.now_ns + _HORIZON_NS, recorder, should_stop)
-    ended = {task.id: task for task in recorder.tasks[earlier_count:]}
+def _try_round(trial: JobTrial, moves: Sequence[PlannedMove], is_late: Callable[[], bool]) -> tuple[PlannedMove, ...]:
+    """Run one round to its end, and return its moves with the times that they had."""
+    task_ids = [trial.apply(request_for_move(move)).task for move in moves]
+    trial.run_to_end(is_late)
+    ended = {task.id: task for task in trial.tasks}
     tried = []
     for move, task_id in zip(moves, task_ids, strict=True):
         if task_id is not None and task_id in ended:

@@ -35,6 +35,7 @@ JOB_REQUESTS = frozenset(
         "new-vm",
         "patch-nodes",
         "quick-migrate",
+        "record-export",
         "replace-drive",
         "restart-with-memory",
         "resume-node",
@@ -80,6 +81,6 @@ def _rate_own_words(forecast: Forecast, *, is_job: bool) -> Rating:
         return Rating.UNKNOWN if is_job else Rating.WARNING
     names_blackout = forecast.blackout_seconds is not None and bool(forecast.harm.blackouts.vms)
     interrupts = forecast.snapshots is not None and forecast.snapshots.interrupts
-    if names_blackout or interrupts or forecast.stay_offline:
+    if names_blackout or interrupts:
         return Rating.WARNING
     return Rating.GOOD

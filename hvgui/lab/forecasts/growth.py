@@ -45,14 +45,6 @@ def growth_forecast_text(world: World, request: Request, should_stop: Callable[[
     return ""
 
 
-def outgrows_pool(cluster: Cluster, request: Request) -> bool:
-    """Return whether a volume would take some of the pool's reserve for repairs, at once or as it fills."""
-    if not isinstance(request, ExtendVolume | ExtendLun):
-        return False
-    extension = request.extension(cluster)
-    return extension.is_pool_space_known and extension.new_bytes > extension.largest_bytes()
-
-
 def extension_text(extension: LunExtension) -> str:
     """Return the space that an extension gives, and then what it takes of a pool."""
     after = extension.cluster_afterward()

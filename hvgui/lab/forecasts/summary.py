@@ -12,7 +12,6 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of
@@ -27,7 +26,6 @@ from hvgui.lab.forecasts.finding_remarks import (
 )
 from hvgui.lab.forecasts.forecast_rating import rate_forecast
 from hvgui.lab.forecasts.forecast_text import describe_forecast
-from hvgui.lab.forecasts.growth import outgrows_pool
 from hvgui.lab.forecasts.guessed_times import MODEL_SHARE, doubt_of, real_blackout, with_time_range
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
 from hvgui.requests.core.problems import Problem, is_unknown
@@ -101,8 +99,6 @@ def summarize_runs(
         brief = with_caveats(first.brief, harm)
     else:
         brief = rate_forecast((request,), text, draft, other_consequences)
-        if growth_text and brief.rating is Rating.GOOD and outgrows_pool(cluster, request):
-            brief = replace(brief, rating=Rating.WARNING)
     return replace(
         draft,
         problems=problems,

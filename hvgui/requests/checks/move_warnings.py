@@ -15,31 +15,35 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import IntegrationService, MoveType, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import drain_targets, leaving_vms
+from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.numa import nodes_too_narrow_for
+from hvgui.cluster.rules.storage.storage_access import Access, volume_access
 from hvgui.cluster.rules.vms.guests import is_linux
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import assumed_switch_warnings
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.host_rules import is_restarted_by_drains
-from hvgui.requests.checks.migration_checks import processor_problems
+from hvgui.requests.checks.migration_checks import processor_problems, running_move_problems
 from hvgui.requests.checks.migration_networks import network_problems
 from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.checks.route_warnings import mass_route_warnings, route_warnings
 from hvgui.requests.checks.space_checks import (
     unread_disks_warnings,
 )
-from hvgui.requests.checks.surplus_warnings import mass_surplus_warnings
+from hvgui.requests.checks.surplus_warnings import WAITING_SURPLUS, mass_surplus_warnings
 from hvgui.requests.checks.vm_feature_warnings import stop_warnings
-from hvgui.requests.core.problems import Problem, vm_names, warning
+from hvgui.requests.core.problems import Problem, Severity, is_unknown, vm_names, warning
 from hvgui.requests.core.request import node_name, node_names
 
 _TIME = IntegrationService.TIME
 _MAX_NAMED = 3
+_TOLD_OTHERWISE = ("anti-affinity", WAITING_SURPLUS, NUMA)
+"""The warnings of a migration about its choice of a target, which the cluster makes itself for many VMs."""
 
 
 def later_start_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[Problem]:
@@ -91,6 +95,16 @@ def single_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> It
         yield from _unread_disks_problems(cluster, (vm,), (to,))
 
 
+def migration_problems(
+    cluster: Cluster, vm: VirtualMachine, to: NodeId, network: NetworkId | None = None, *, ignores: bool = False
+) -> tuple[Problem, ...]:
+    """Check the target and the network of a live migration, for Migrate and for drains. `ignores`: affinity rules."""
+    return (
+        *running_move_problems(cluster, vm, to, ignores=ignores),
+        *network_problems(cluster, vm, to, network),
+    )
+
+
 def live_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Yield the warnings that a live migration has on a real cluster."""
     if not cluster.gaps.is_recorded:
@@ -119,15 +133,11 @@ def mass_move_problems(
         return
     yield from _lost_network_problems(cluster, vms, targets)
     yield from mass_surplus_warnings(cluster, vms, targets)
+    yield from _warnings_of_migrations(cluster, vms, targets)
     if not cluster.gaps.is_recorded:
         return
     yield from workgroup_problems(cluster, dict.fromkeys((*sources, *targets)))
     yield from mass_route_warnings(cluster, vms, targets)
-    other_targets = (target for target in targets if target != vms[0].owner)
-    # Each kind of warning is only given for the first move that has it.
-    network_warnings = [problem for to in other_targets for problem in network_problems(cluster, vms[0], to, None)]
-    for code in ("slow-network", "faster-network"):
-        yield from islice((problem for problem in network_warnings if problem.code == code), 1)
     narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
     for vm, target in islice(narrow, 1):
         for problem in numa_problems(cluster, vm, target):
@@ -138,6 +148,30 @@ def mass_move_problems(
     # A failed query reaches these jobs by itself, and with its cause.
     unexplained = (vm for vm in vms if not vm.disks and not source_of(cluster, Topic.VM_DISKS, vm).has_failed)
     yield from _unread_disks_problems(cluster, unexplained, targets)
+
+
+def _warnings_of_migrations(
+    cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    """Yield what Migrate's checks say of the possible live migrations, each kind for the first move that has it."""
+    redirected = frozenset(
+        volume.id
+        for volume in cluster.volumes.values()
+        if any(volume_access(cluster, to, volume) is Access.REDIRECTED for to in targets)
+    )
+    # There can be thousands of VMs. Of those with the same storage and owners, the one with most processors stands in.
+    examples: dict[object, VirtualMachine] = {}
+    for vm in sorted(vms, key=lambda vm: -vm.vcpus):
+        if vm.is_running and not is_saved_by_drains(cluster, vm) and not is_restarted_by_drains(vm):
+            volumes = redirected.intersection(disk.volume for disk in vm.disks)
+            sans = frozenset(san.id for san in sans_of(cluster, vm))
+            examples.setdefault((sans, volumes, vm.possible_owners), vm)
+    told_codes = set(_TOLD_OTHERWISE)
+    for vm, to in _possible_moves(examples.values(), targets):
+        for problem in migration_problems(cluster, vm, to):
+            if problem.severity is Severity.WARNING and problem.code not in told_codes and not is_unknown(problem):
+                told_codes.add(problem.code)
+                yield problem
 
 
 def stops_of_moves(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[tuple[VirtualMachine, StopAction]]:

@@ -20,11 +20,9 @@ from hvgui.requests.checks.migration_checks import (
     mover_problems,
     not_running_problems,
     protected_network_problems,
-    running_move_problems,
     target_parameters,
 )
-from hvgui.requests.checks.migration_networks import network_problems
-from hvgui.requests.checks.move_warnings import live_move_problems
+from hvgui.requests.checks.move_warnings import live_move_problems, migration_problems
 from hvgui.requests.core.guesses import obstacles, unless_guessed
 from hvgui.requests.core.powershell import comment, is_2012, on_role, steps, where_name_is
 from hvgui.requests.core.problems import Problem
@@ -60,11 +58,10 @@ class LiveMigrate(JoinedRequest, frozen=True, tag="live-migrate"):
         vm = cluster.vms[self.vm]
         return (
             *not_running_problems(vm, "live migrate", cluster),
-            *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
+            *migration_problems(cluster, vm, self.to, self.network, ignores=self.ignore_affinity_rules),
             *live_move_problems(cluster, vm, self.to),
             *alone_problems(cluster, vm),
             *inner_switch_problems(cluster, vm),
-            *network_problems(cluster, vm, self.to, self.network),
             *protected_network_problems(cluster, vm, self.to, is_live=True),
             *concurrency_problems(cluster, vm, self.to, may_queue=self.queue),
         )

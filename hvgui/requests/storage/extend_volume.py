@@ -21,9 +21,10 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.pool_capacity import capacity, unallocated_bytes
 from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.rules.storage.thin_volumes import promised_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size, rating_of_share
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId
-from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
+from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.powershell import cim_session, comment, get, is_2012, quoted, steps, whole_megabytes
 from hvgui.requests.core.problems import (
@@ -114,7 +115,14 @@ class LunExtension:
     def problems(self) -> tuple[Problem, ...]:
         """Return the first blocker, or else all warnings."""
         problems = tuple(self._problems())
-        return blockers(problems)[:1] or (*problems, *upgrade_warnings(self.cluster))
+        return blockers(problems)[:1] or (*problems, *self._fullness_warnings(), *upgrade_warnings(self.cluster))
+
+    def _fullness_warnings(self) -> Iterator[Problem]:
+        if self.volume is None:
+            return
+        size = place_size(self.cluster_afterward(), StoragePlace(self.volume.id))
+        if size is not None and rating_of_share(size.used_share).is_trouble:
+            yield warning("still-full", f"{self.name} would still be {format_percent(size.used_share)} full.")
 
     def _problems(self) -> Iterator[Problem]:
         san = self.cluster.sans[self.lun.san]
@@ -159,6 +167,8 @@ class LunExtension:
         elif volume.is_thin:
             if self.new_bytes > most_bytes:
                 yield OVERCOMMITTED
+            elif self.new_bytes > (usable_bytes := self.largest_bytes()):
+                yield uses_reserve(usable_bytes if usable_bytes > self.old_bytes else 0)
         elif self.new_bytes > most_bytes:
             needs, has = format_compared_bytes(self.footprint_bytes, unallocated_bytes(self.cluster.pool))
             text = f"Can't extend {self.name}: its copies need another {needs}, and the pool has {has} left."

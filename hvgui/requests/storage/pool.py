@@ -34,6 +34,7 @@ from hvgui.cluster.rules.storage.pool_capacity import (
     usable_bytes,
     usual_resiliency,
     why_unavailable,
+    with_new_drives,
 )
 from hvgui.cluster.rules.storage.pool_health import (
     PoolOutage,
@@ -353,6 +354,12 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
             limits = f"{max_node_bytes / 1e12:,.0f} TB per node and {max_pool_bytes / 1e12:,.0f} TB per pool"
             text = f"Windows Server {cluster.profile.title} supports up to {limits}."
             yield Problem("too-large", text, "Add fewer or smaller drives.")
+        resiliency = usual_resiliency(len(pool.nodes))
+        new_drives = tuple(drive for node in chosen for drive in self.drives_of(cluster, node))
+        room_bytes = usable_bytes(pool, resiliency)
+        if usable_bytes(with_new_drives(pool, new_drives, 0), resiliency) <= room_bytes:
+            room = f"as {resiliency.value} than the {format_bytes(room_bytes)} that it has"
+            yield warning("no-more-room", f"The pool will have no more room {room}.")
         if max(node_sizes) - min(node_sizes) >= model.size_bytes:
             text = "The nodes will have different capacities, so some of the new space may not be usable."
             yield warning("uneven", text, "Microsoft recommends the same drives in every node.")

@@ -147,6 +147,8 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         problems += image_drive_warnings(cluster, self.node, self.iso)
         problems += tpm_warnings(cluster, machine)
         problems += guest_size_warnings(machine)
+        if not self.is_clustered and not cluster.is_standalone:
+            problems.append(warning("not-clustered", f"On a local disk, {self.name} can't fail over."))
         if self.then_start and not blockers(tuple(problems)):
             problems += self._start_problems(cluster, machine)
         if self.then_start and not blockers(tuple(problems)):

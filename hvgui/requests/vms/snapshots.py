@@ -38,13 +38,13 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, places_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_nearly_full, known_room, place_size, places_of
 from hvgui.cluster.rules.vms.automatic_checkpoints import has_made_up_name
 from hvgui.cluster.rules.vms.disk_identity import disks_missing_from, first_file_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import MIB, format_clock, format_compared_bytes
+from hvgui.cluster.values.units import MIB, format_bytes, format_clock, format_compared_bytes
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.assumptions import heartbeat_warnings
@@ -93,7 +93,7 @@ from hvgui.requests.core.powershell import (
     where_id_is,
     where_name_is,
 )
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.problems import CAN_FILL, Problem, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
 
@@ -218,6 +218,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         if memory:
             yield from resume_warnings(cluster, (vm,))
         yield from fibre_checkpoint_warnings(vm)
+        yield from _can_fill_warnings(cluster, vm)
         yield from room_problems(cluster, vm, memory)
         yield from _other_place_warnings(cluster, vm)
         yield from unread_growth_warnings(cluster, vm.disks)
@@ -390,8 +391,29 @@ def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
         yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm))
 
 
+def _can_fill_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn if the checkpoint can outgrow the place of the first disk, or if that is nearly full already."""
+    if source_of(cluster, Input.DISK_SIZES, vm).is_guess:
+        return
+    for place, max_bytes in list(max_checkpoint_bytes(cluster, vm).items())[:1]:
+        room_bytes = known_room(cluster, place)
+        if room_bytes is not None and (max_bytes > room_bytes or is_nearly_full(cluster, place)):
+            text = f"The {in_terms_of(cluster.profile, 'snapshot')} can fill {place.name_in(cluster)}."
+            grown, free = format_compared_bytes(max_bytes, room_bytes)
+            yield warning(CAN_FILL, text, f"It can grow to {grown}, and {free} is free.")
+
+
+def _scarce_room_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn of a merge in a place that is nearly full."""
+    for place in places_of(cluster, vm.disks[:1]):
+        room_bytes = known_room(cluster, place)
+        if room_bytes is not None and is_nearly_full(cluster, place):
+            text = f"{place.name_in(cluster)} only has {format_bytes(room_bytes)} free."
+            yield warning("little-room", text, "A merge needs space before it frees any.")
+
+
 def _other_place_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Warn if the checkpoint can outgrow a place other than that of the first disk, which its forecast describes."""
+    """Warn if the checkpoint can outgrow a place other than that of the first disk."""
     for place, max_bytes in list(max_checkpoint_bytes(cluster, vm).items())[1:]:
         free_bytes = known_room(cluster, place)
         if free_bytes is not None and max_bytes > free_bytes:
@@ -636,6 +658,8 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
             yield warning("merge-pending", text)
         first_merge_problems = tuple(self._merge_problems(cluster, vm))
         yield from first_merge_problems or whole_merge_warnings(cluster, vm, self.deleted_ids(vm))
+        if not first_merge_problems:
+            yield from _scarce_room_warnings(cluster, vm)
 
     def deleted_ids(self, vm: VirtualMachine) -> frozenset[int]:
         """Return the IDs of the snapshots that it deletes."""
@@ -692,7 +716,7 @@ class MergeSnapshots(FreeVmRequest, frozen=True, tag="merge-snapshots"):
             return ()
         if problem := room_problem(cluster, vm, merging):
             return (problem,)
-        return tuple(room_warnings(cluster, merging))
+        return tuple(room_warnings(cluster, merging)) or tuple(_scarce_room_warnings(cluster, vm))
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]

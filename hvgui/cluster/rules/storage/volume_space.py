@@ -228,6 +228,12 @@ def place_size(cluster: Cluster, place: StoragePlace) -> PlaceSize | None:
     return PlaceSize(drive.size_bytes, drive.size_bytes - drive.free_bytes, drive.free_bytes)
 
 
+def is_nearly_full(cluster: Cluster, place: StoragePlace) -> bool:
+    """Return whether so much of a place is in use that Health warns of it."""
+    size = place_size(cluster, place)
+    return size is not None and rating_of_share(size.used_share).is_trouble
+
+
 def room_limit(cluster: Cluster, place: StoragePlace) -> int | None:
     """Return the most that can still be written to a place. None: no limit is known, so it never fills up.
 

@@ -145,17 +145,15 @@ class ExtendJob(RequestJob):
         """If the space is still too little, the main button does that."""
         return place_out_of_space(self.cluster, self.harm()) != self.place
 
-    def remarks(self) -> Iterator[Remark]:
-        return self._fullness_remarks(self.after, "{name} would still be {share} full.")
-
     def result(self) -> Brief:
         result = replace(super().result(), outcome=self._paused_text("{vms} {are} paused, and can resume now."))
-        return extended(result, self._fullness_remarks(self.cluster, "{name} is still {share} full."))
+        return extended(result, self._fullness_remarks())
 
-    def _fullness_remarks(self, cluster: Cluster, template: str) -> Iterator[Remark]:
-        size = place_size(cluster, self.place) if self.extension.volume is not None else None
+    def _fullness_remarks(self) -> Iterator[Remark]:
+        size = place_size(self.cluster, self.place) if self.extension.volume is not None else None
         if size is not None and rating_of_share(size.used_share).is_trouble:
-            yield Remark(Rating.WARNING, tr(template, name=self.extension.name, share=format_percent(size.used_share)))
+            text = tr("{name} is still {share} full.", name=self.extension.name, share=format_percent(size.used_share))
+            yield Remark(Rating.WARNING, text)
 
     def _paused_text(self, template: str) -> str:
         """Return a sentence on the paused VMs that get enough space. Empty if there are none."""

@@ -89,7 +89,7 @@ def brief_before(
         return Brief(will_fail(forecast.message), Rating.BAD)
     if forecast.result == "unfinished":
         sentence = tr("The migration won't finish within the forecast period: {why}", why=forecast.message)
-        return Brief(sentence, Rating.WARNING)
+        return Brief(sentence, Rating.UNKNOWN)
     blackout_seconds = middle_of(forecast.blackout_seconds)
     in_all_seconds = middle_of(forecast.duration_seconds)
     time = whole_time(in_all_seconds, forecast.time_range)

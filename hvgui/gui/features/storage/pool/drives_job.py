@@ -148,15 +148,15 @@ class DrivesJob(RequestJob):
             yield self._copying_text()
 
     @property
-    def promise_rating(self) -> Rating:
+    def _adds_room(self) -> bool:
         before_bytes, after_bytes = self._room_bytes
-        return Rating.WARNING if self._adds_drives and after_bytes <= before_bytes else Rating.GOOD
+        return after_bytes > before_bytes
 
     def promise(self) -> str:
         if not self._adds_drives:
             return self._copying_text()
-        if self.promise_rating is Rating.WARNING:
-            return self._room_text("The pool will have no more room as {resiliency} than the {before} that it has.")
+        if not self._adds_room:
+            return tr("The drives can be added")
         return self._room_text("The pool will have room for {gain} more as {resiliency}: {after} instead of {before}.")
 
     def _room_text(self, template: str) -> str:
@@ -227,7 +227,7 @@ class DrivesJob(RequestJob):
 
     def result(self) -> Brief:
         sentence = tr("The pool has finished copying.")
-        if self._adds_drives and self.promise_rating is Rating.GOOD:
+        if self._adds_drives and self._adds_room:
             sentence = self._room_text("The new drives have their data, and add room for {gain} as {resiliency}.")
         return Brief(sentence, Rating.GOOD, outcome=self._state)
 

@@ -18,7 +18,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_chain_unknown,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, places_of, rating_of_share
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.chain_picture import (
@@ -57,6 +57,7 @@ from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown, save
 from hvgui.lab.forecasts.preview import CheckpointBytes, PreviewQuestion
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import SnapshotForecast
+from hvgui.requests.core.problems import CAN_FILL
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.settings import takes_disks_alone
 from hvgui.requests.vms.snapshots import (
@@ -155,17 +156,6 @@ class CheckpointJob(RequestJob):
 
     # The answer
 
-    def _scarce_space_text(self, needed_bytes: int = 0) -> str:
-        """Return a sentence on the free space, if the volume is nearly full or has less than is needed."""
-        place = self._place
-        if place is None or (room_bytes := known_room(self.cluster, place)) is None:
-            return ""
-        size = place_size(self.cluster, place)
-        is_nearly_full = size is not None and rating_of_share(size.used_share).is_trouble
-        if needed_bytes <= room_bytes and not is_nearly_full:
-            return ""
-        return tr("{place} only has {size} free.", place=place.name_in(self.cluster), size=format_bytes(room_bytes))
-
     @property
     def _files_forecast(self) -> SnapshotForecast:
         preview = self.forecast.preview
@@ -260,11 +250,6 @@ class TakeCheckpointJob(CheckpointJob):
             return 0
         return max_checkpoint_bytes(self.cluster, self.vm)[self._place]
 
-    @property
-    def _is_short_of_space(self) -> bool:
-        """Whether the checkpoint can outgrow its volume, or that is nearly full already."""
-        return bool(self._max_bytes and self._scarce_space_text(self._max_bytes))
-
     promise_code = PROMISE
 
     def answer(self) -> Brief:
@@ -274,13 +259,7 @@ class TakeCheckpointJob(CheckpointJob):
             return replace(brief, rating=Rating.UNKNOWN)
         return brief
 
-    @property
-    def promise_rating(self) -> Rating:
-        return Rating.WARNING if self._is_short_of_space else Rating.GOOD
-
     def promise(self) -> str:
-        if self._place is not None and self._is_short_of_space:
-            return tr("The snapshot can fill {place}", place=self._place.name_in(self.cluster))
         return counted(len(self.draft.requests), "The snapshot can be taken", "{count} snapshots can be taken")
 
     def activity(self) -> str:
@@ -292,7 +271,7 @@ class TakeCheckpointJob(CheckpointJob):
         count = len(self.parts)
         growth = counted(count, "It grows until you delete it.", "They grow until you delete them.")
         taken = counted(count, "A snapshot of {vm} was taken", "{count} snapshots were taken", vm=self.vm.name)
-        if self._place is not None and self._is_short_of_space:
+        if self._place is not None and any(problem.code == CAN_FILL for problem in self.draft.problems):
             # A worse headline turns this one into a warning below it, so it can't be the good news.
             can_fill = tr("The snapshot can fill {place}", place=self._place.name_in(self.cluster))
             return Brief(can_fill, Rating.WARNING, outcome=f"{taken}. {growth}")
@@ -302,7 +281,7 @@ class TakeCheckpointJob(CheckpointJob):
         vm = self.vm
         if len(self.vms) > 1:
             return
-        if self._max_bytes:
+        if self._max_bytes and all(problem.code != CAN_FILL for problem in self.draft.problems):
             yield tr("It can grow to {size}.", size=format_bytes(max_checkpoint_bytes(self.cluster, vm).total()))
         if takes_disks_alone(self.cluster, vm):
             yield tr("This is a production checkpoint without memory. If you apply it, {vm} will be off.", vm=vm.name)
@@ -494,8 +473,6 @@ class DeleteCheckpointJob(CheckpointJob):
             yield tr("Its files will be merged later. {why}", why=waits)
 
     def reasons(self) -> Iterator[str]:
-        if scarce_space := self._scarce_space_text():
-            yield scarce_space
         if self._checkpoint_name:
             yield self._what_is_lost()
         if writes_anything(self) or self.time_range is not None:
@@ -509,11 +486,6 @@ class DeleteCheckpointJob(CheckpointJob):
         if self.forecast.is_current and not writes_anything(self) and not self._files_forecast.merge_bytes:
             yield tr("In this lab, its files have no data to merge now.")
         yield from super().reasons()
-
-    @property
-    def promise_rating(self) -> Rating:
-        """A merge needs space before it frees any."""
-        return Rating.WARNING if self._scarce_space_text() else Rating.GOOD
 
     def promise(self) -> str:
         if not self._checkpoint_name:

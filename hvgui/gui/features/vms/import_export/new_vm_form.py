@@ -277,8 +277,6 @@ class NewVmForm(JobForm):
             return draft
         request = self.request()
         remarks = []
-        if not request.is_clustered and not self.cluster.is_standalone:
-            remarks.append(Remark(Rating.WARNING, tr("On a local disk, {vm} can't fail over.", vm=request.name)))
         volume = self.volumes.chosen_option
         if request.size_bytes and volume.concern:
             remarks.append(Remark(volume.rating, volume.concern))

@@ -176,7 +176,7 @@ def forecast_brief(cluster: Cluster, plan: CopyPlan, preview: Preview) -> Brief:
     for task in preview.tasks:
         if task.state is not TaskState.SUCCEEDED:
             return Brief(will_fail(task.message), Rating.BAD)
-    rating = Rating.WARNING if preview.duration_seconds is None else Rating.GOOD
+    rating = Rating.UNKNOWN if preview.duration_seconds is None else Rating.GOOD
     figures = forecast_times(preview)
     sentence = _expected_result(cluster, plan, preview)
     return brief_of(sentence, rating, _reasons(plan, preview), (rests_on(preview.consequences),), figures)
