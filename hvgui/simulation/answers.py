@@ -9,6 +9,8 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.results.brief import Brief, as_sentence
+from hvgui.cluster.results.harm_answer import anyway_text, led_by_harm
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.results.validation import ValidationReport, ValidationResult, Verdict
 from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
@@ -97,8 +99,13 @@ def assessment_summary(assessment: Assessment) -> PrintedAnswer:
 
 def forecast_summary(forecast: Forecast) -> PrintedAnswer:
     """Return a forecast as the window describes it."""
-    caveats = (caveat.text for caveat in forecast.harm.caveats if caveat.text not in forecast.message)
-    return PrintedAnswer(" ".join((forecast.message, *caveats, not_checked_line(forecast.not_checked))).rstrip())
+    harm = forecast.harm
+    sentences = [forecast.message]
+    if any(not entry.kind.is_blackout for entry in harm.vms):
+        sentences.append(as_sentence(led_by_harm(Brief(""), harm).sentence))
+    sentences += (caveat.text for caveat in harm.caveats if caveat.text not in forecast.message)
+    sentences += (anyway_text(harm), not_checked_line(forecast.not_checked))
+    return PrintedAnswer(" ".join(filter(None, sentences)))
 
 
 def what_if_summary(cluster: Cluster, report: WhatIfReport) -> PrintedAnswer:

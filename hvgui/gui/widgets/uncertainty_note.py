@@ -10,7 +10,6 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.brief import Brief
-from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.style.translate import tr
@@ -33,11 +32,11 @@ ABOUT_ODX = "With Offloaded Data Transfer, the storage system writes zeros and c
 
 
 def without_wide_range(brief: Brief, time_range: TimeRange | None) -> Brief:
-    """Return an answer whose sentence doesn't give a range that is too wide to lead with. Then it isn't green."""
+    """Return an answer whose sentence doesn't give a range that is too wide to lead with. That alone colors nothing."""
     if time_range is None or not time_range.is_too_wide or time_range.text not in brief.sentence:
         return brief
     sentence = brief.sentence.replace(time_range.text, tr("an unknown time"))
-    return replace(brief, sentence=sentence, rating=worst_rating(brief.rating, Rating.UNKNOWN))
+    return replace(brief, sentence=sentence)
 
 
 def _link_text(time_range: TimeRange) -> str:

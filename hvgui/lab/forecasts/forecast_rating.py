@@ -32,6 +32,7 @@ JOB_REQUESTS = frozenset(
         "merge-snapshots",
         "move",
         "move-storage",
+        "new-server",
         "new-vm",
         "patch-nodes",
         "quick-migrate",

@@ -165,7 +165,7 @@ def _choose_headline(proposal: StepProposal) -> Brief | None:
 def _describe_losses(proposal: StepProposal) -> Brief:
     row_ratings = (change.rating for difference in proposal.differences for change in difference.changes)
     rating = worst_rating(Rating.WARNING, *row_ratings)
-    if any(problem.code == DATA_LOSS for problem in _list_replaced_problems(proposal)):
+    if any(part.forecast is not None and part.forecast.harm.loses_data for part in proposal.every_step):
         rating = Rating.BAD
     losses = [part.loss for part in proposal.every_step if part.loss]
     if len(losses) > 1:

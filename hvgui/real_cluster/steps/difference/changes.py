@@ -223,7 +223,7 @@ def _list_lost_work(own_steps: Sequence[RehearsedStep]) -> Iterator[VmChange]:
         return
     now = "In its saved state" if cut.old_vm.state is VmState.SAVED else "In its memory"
     afterward = "May be lost" if cut.kind is RealStepKind.FORCE_SHUT_DOWN else "Lost"
-    yield VmChange(ChangeSubject.UNSAVED_WORK, "Unsaved work", now, afterward, Rating.BAD)
+    yield VmChange(ChangeSubject.UNSAVED_WORK, "Unsaved work", now, afterward, Rating.WARNING)
 
 
 def _list_downtime(whole: RehearsedStep, steps: Sequence[RehearsedStep]) -> Iterator[VmChange]:

@@ -48,8 +48,9 @@ def test_growth_of_other_disks_is_only_a_note(qtbot, furnished, command):
     assert [remark.rating for remark in brief.remarks if remark.code == "overcommitted"] == [Rating.IN_PROGRESS]
 
 
-@pytest.mark.parametrize(("high_seconds", "rating"), [(20.0, Rating.GOOD), (9_000.0, Rating.UNKNOWN)])
-def test_unknown_time_is_no_green_headline(high_seconds, rating):
+@pytest.mark.parametrize(("high_seconds", "is_unknown"), [(20.0, False), (9_000.0, True)])
+def test_unknown_time_is_said_and_colors_nothing(high_seconds, is_unknown):
     time_range = TimeRange(15.0, 10.0, high_seconds, Guess.STORAGE_SPEED, storage="SAN1")
     forecast = Brief(f"It will take {time_range.text}.", Rating.GOOD)
-    assert without_wide_range(forecast, time_range).rating is rating
+    brief = without_wide_range(forecast, time_range)
+    assert (brief.rating, "an unknown time" in brief.sentence) == (Rating.GOOD, is_unknown)
