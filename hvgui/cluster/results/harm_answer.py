@@ -188,8 +188,8 @@ def clients_brief(
     `is_invented`: the conditions are only tried, so the answer says what would happen.
     """
     mood = _WOULD if is_invented else _WILL
-    if noticed := harm.blackouts.vms:
-        groups = [list(alike) for _, alike in groupby(noticed, key=lambda entry: entry.kind)]
+    if harm.vms:
+        groups = [list(alike) for _, alike in groupby(harm.vms, key=lambda entry: entry.kind)]
         first, *others = (
             _noticed_text(alike, mood, max_names, knows_clients=knows_clients, names_vms=names_vms) for alike in groups
         )
@@ -224,8 +224,7 @@ def clients_sentences(harm: Harm, *, is_real: bool, when: str = "") -> str:
 
 def longest_blackout_text(harm: Harm, *, is_real: bool) -> str:
     """Format the longest of the blackouts that clients notice."""
-    blackouts = harm.blackouts.vms
-    longest = max(blackouts, key=lambda entry: worst_blackout_seconds(entry.seconds or 0.0, entry.time_range))
+    longest = max(harm.vms, key=lambda entry: worst_blackout_seconds(entry.seconds or 0.0, entry.time_range))
     return blackout_text(longest.seconds or 0.0, longest.time_range, is_real=is_real)
 
 

@@ -112,7 +112,8 @@ def _clients_text(cluster: Cluster, forecast: Forecast) -> str:
         return ""
     is_counted = counts_clients(cluster, (noticed[0].vm,))
     losses = coming_losses(forecast, TaskKind.LIVE_MIGRATION, is_counted=is_counted)
-    return f" {' '.join(losses) or clients_brief(forecast.harm, is_real=is_imported(cluster)).summary}"
+    answer = clients_brief(forecast.harm.blackouts, is_real=is_imported(cluster))
+    return f" {' '.join(losses) or answer.summary}"
 
 
 def coming_losses(forecast: Forecast, kind: TaskKind, *, is_counted: bool) -> list[str]:

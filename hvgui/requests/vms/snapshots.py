@@ -218,8 +218,8 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         if memory:
             yield from resume_warnings(cluster, (vm,))
         yield from fibre_checkpoint_warnings(vm)
-        yield from _can_fill_warnings(cluster, vm)
-        yield from room_problems(cluster, vm, memory)
+        on_room = tuple(room_problems(cluster, vm, memory))
+        yield from on_room or _can_fill_warnings(cluster, vm)
         yield from _other_place_warnings(cluster, vm)
         yield from unread_growth_warnings(cluster, vm.disks)
         yield from _unread_size_warnings(cluster, vm)
@@ -340,7 +340,7 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
                 f"{name} is almost full. Differencing disks grow with every write, and a full volume pauses its "
                 "virtual machines."
             )
-            yield warning("little-room", text, "Free some space.")
+            yield warning("little-room", text, "Free some space.", cause=CAN_FILL)
     # Even an empty differencing disk is a write, at which a script stops.
     for place in places_of(cluster, vm.disks):
         memory_bytes = needed if place.holds(cluster, vm.disks[0]) else 0
@@ -400,7 +400,7 @@ def _can_fill_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem
         if room_bytes is not None and (max_bytes > room_bytes or is_nearly_full(cluster, place)):
             text = f"The {in_terms_of(cluster.profile, 'snapshot')} can fill {place.name_in(cluster)}."
             grown, free = format_compared_bytes(max_bytes, room_bytes)
-            yield warning(CAN_FILL, text, f"It can grow to {grown}, and {free} is free.")
+            yield warning("little-room", text, f"It can grow to {grown}, and {free} is free.", cause=CAN_FILL)
 
 
 def _scarce_room_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -231,7 +231,7 @@ def _describe_work(proposal: StepProposal, cluster: Cluster) -> Brief:
         several = several_before(
             forecast.tasks,
             len(proposal.all_steps),
-            forecast.harm,
+            forecast.harm.blackouts,
             knows_clients=False,
             is_real=True,
             time_range=forecast.time_range,

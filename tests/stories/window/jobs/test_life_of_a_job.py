@@ -568,8 +568,7 @@ def test_checkpoint_on_a_full_volume_is_answered_with_its_own_size(qtbot, furnis
     user.opens_form()
     user.waits_for_forecast()
     assert user.rating is Rating.WARNING
-    assert user.dialog.answer.brief.sentence.startswith("The checkpoint can fill ")
-    assert any("full" in remark.text for remark in user.dialog.answer.brief.remarks)
+    assert user.dialog.answer.brief.sentence.startswith(f"{volume.name} is almost full.")
 
 
 @pytest.mark.thorough

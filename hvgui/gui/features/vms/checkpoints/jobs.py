@@ -271,7 +271,7 @@ class TakeCheckpointJob(CheckpointJob):
         count = len(self.parts)
         growth = counted(count, "It grows until you delete it.", "They grow until you delete them.")
         taken = counted(count, "A snapshot of {vm} was taken", "{count} snapshots were taken", vm=self.vm.name)
-        if self._place is not None and any(problem.code == CAN_FILL for problem in self.draft.problems):
+        if self._place is not None and any(problem.cause == CAN_FILL for problem in self.draft.problems):
             # A worse headline turns this one into a warning below it, so it can't be the good news.
             can_fill = tr("The snapshot can fill {place}", place=self._place.name_in(self.cluster))
             return Brief(can_fill, Rating.WARNING, outcome=f"{taken}. {growth}")
@@ -281,7 +281,7 @@ class TakeCheckpointJob(CheckpointJob):
         vm = self.vm
         if len(self.vms) > 1:
             return
-        if self._max_bytes and all(problem.code != CAN_FILL for problem in self.draft.problems):
+        if self._max_bytes and all(problem.cause != CAN_FILL for problem in self.draft.problems):
             yield tr("It can grow to {size}.", size=format_bytes(max_checkpoint_bytes(self.cluster, vm).total()))
         if takes_disks_alone(self.cluster, vm):
             yield tr("This is a production checkpoint without memory. If you apply it, {vm} will be off.", vm=vm.name)
