@@ -7,7 +7,7 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB, Harm
 from hvgui.cluster.rules.blackout import harm_of_moves
@@ -135,7 +135,7 @@ class JobTrial:
         return CourseWithoutJob(self.start, self.requests)
 
     def _has_failed(self) -> bool:
-        works = (*self.tasks, *self.fork.cluster.operations.ended)
+        works: tuple[Task | Operation, ...] = (*self.tasks, *self.fork.cluster.operations.ended)
         return any(work.id in self.begun and work.state is TaskState.FAILED for work in works)
 
     def _are_tasks_reported(self) -> bool:
