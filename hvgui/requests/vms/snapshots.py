@@ -219,7 +219,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
             yield from resume_warnings(cluster, (vm,))
         yield from fibre_checkpoint_warnings(vm)
         on_room = tuple(room_problems(cluster, vm, memory))
-        yield from on_room or _can_fill_warnings(cluster, vm)
+        yield from on_room or can_fill_warnings(cluster, vm)
         yield from _other_place_warnings(cluster, vm)
         yield from unread_growth_warnings(cluster, vm.disks)
         yield from _unread_size_warnings(cluster, vm)
@@ -391,7 +391,7 @@ def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
         yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm))
 
 
-def _can_fill_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+def can_fill_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Warn if the checkpoint can outgrow the place of the first disk, or if that is nearly full already."""
     if source_of(cluster, Input.DISK_SIZES, vm).is_guess:
         return

@@ -64,12 +64,15 @@ def _wrong_color(record, dialog):
     if dialog.job.draft.obstacle:
         return "" if brief.rating is Rating.BAD else f"it's refused, and {brief.rating.name}"
     course = _real_course(record, dialog.job)
-    asked = _asked_to_stop(dialog.job)
+    harm = dialog.job.harm()
+    anyway = {entry.vm for entry in harm.anyway}
+    if anyway and not anyway <= RealCourse(record, []).down:
+        return f"{anyway} keep running without the job"
+    asked = _asked_to_stop(dialog.job) | anyway
     if course.down - asked and brief.rating is not Rating.BAD:
         return f"{course.down} stay down, and it's {brief.rating.name}"
     if course.dropped - asked and not brief.rating.is_trouble:
         return f"{course.dropped} drop their clients, and it's {brief.rating.name}"
-    harm = dialog.job.harm()
     if brief.rating is Rating.BAD and not (course.down - asked or harm.fails or harm.loses_data):
         return "no VM stays down, and it's red"
     if isinstance(dialog.job, ShutdownJob) and brief.rating is not Rating.GOOD:

@@ -65,6 +65,7 @@ from hvgui.requests.vms.snapshots import (
     DeleteSnapshot,
     RevertVm,
     TakeSnapshot,
+    can_fill_warnings,
     max_checkpoint_bytes,
     memory_to_keep,
 )
@@ -271,10 +272,9 @@ class TakeCheckpointJob(CheckpointJob):
         count = len(self.parts)
         growth = counted(count, "It grows until you delete it.", "They grow until you delete them.")
         taken = counted(count, "A snapshot of {vm} was taken", "{count} snapshots were taken", vm=self.vm.name)
-        if self._place is not None and any(problem.cause == CAN_FILL for problem in self.draft.problems):
+        if count == 1 and (can_fill := next(can_fill_warnings(self.cluster, self.vm), None)):
             # A worse headline turns this one into a warning below it, so it can't be the good news.
-            can_fill = tr("The snapshot can fill {place}", place=self._place.name_in(self.cluster))
-            return Brief(can_fill, Rating.WARNING, outcome=f"{taken}. {growth}")
+            return Brief(can_fill.message.removesuffix("."), Rating.WARNING, outcome=f"{taken}. {growth}")
         return Brief(taken, Rating.GOOD, outcome=growth)
 
     def reasons(self) -> Iterator[str]:
