@@ -66,8 +66,7 @@ def _wrong_color(record, dialog):
     course = _real_course(record, dialog.job)
     harm = dialog.job.harm()
     anyway = {entry.vm for entry in harm.anyway}
-    if anyway and not anyway <= RealCourse(record, []).down:
-        return f"{anyway} keep running without the job"
+    assert not anyway or anyway <= RealCourse(record, []).down, "they keep running without the job"
     asked = _asked_to_stop(dialog.job) | anyway
     if course.down - asked and brief.rating is not Rating.BAD:
         return f"{course.down} stay down, and it's {brief.rating.name}"
