@@ -46,7 +46,7 @@ def forecast_together(
             return Forecast("refused", why, trial.problems)
     is_late = deadline_check(began + MAX_COMBINED_SECONDS, pause, clock)
     trial.run_to_end(is_late, horizon_seconds)
-    draft = _combined_forecast(trial)
+    draft = replace(_combined_forecast(trial), problems=trial.problems)
     is_late = deadline_check(clock() + MAX_WATCH_SECONDS, pause, clock)
     worsening = trial.find_consequences(is_late, trial.tasks, failures=is_whole)
     draft = replace(draft, harm=trial.find_harm(is_late) if watches else trial.find_blackouts())
@@ -57,7 +57,6 @@ def forecast_together(
         message=message,
         brief=brief,
         consequences=worsening,
-        problems=trial.problems,
         seconds_of_work=clock() - began,
     )
 

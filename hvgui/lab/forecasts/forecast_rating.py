@@ -11,7 +11,7 @@ from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forec
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import rated, remarks_on_job
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.lab.forecasts.finding_remarks import with_caveats
+from hvgui.lab.forecasts.finding_remarks import faults_among, with_caveats
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import Request
 
@@ -55,8 +55,10 @@ def rate_forecast(requests: Sequence[Request], text: str, forecast: Forecast, wo
     """Return a forecast's text with what the requests make `worse`, with their caveats, and led by their harm."""
     is_job = all(request.__struct_config__.tag in JOB_REQUESTS for request in requests)
     remarks = remarks_on_job(worse) if is_job else forecast_remarks(worse)
-    brief = brief_of(text, _rate_own_words(forecast, is_job=is_job), remarks, (rests_on(worse),))
     harm = forecast.harm
+    # A fault that can keep the job from working precedes equally serious consequences.
+    faults = [fault for fault in faults_among(forecast.problems) if fault in harm.caveats]
+    brief = brief_of(text, _rate_own_words(forecast, is_job=is_job), (*faults[:1], *remarks), (rests_on(worse),))
     if not is_job and with_caveats(brief, harm).rating is Rating.BAD:
         # A setting may leave the cluster in a red state although no VM stops. Its answer keeps that color.
         harm = replace(harm, fails=True)

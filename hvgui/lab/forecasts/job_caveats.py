@@ -26,7 +26,10 @@ def loses_stored_data(problem: Problem) -> bool:
 
 def caveats_of_job(requests: Sequence[Request], problems: Sequence[Problem]) -> tuple[Remark, ...]:
     """Return the warnings of accepted requests with their colors."""
-    if any(isinstance(request, ShutDownNode | PatchNodes) for request in requests):
+    if any(isinstance(request, PatchNodes) for request in requests):
+        # Only the trial can tell whether the VMs of each batch find room.
+        return caveats_of_many_moves((problem for problem in problems if problem.code != "no-room"), stops_nodes=True)
+    if any(isinstance(request, ShutDownNode) for request in requests):
         return caveats_of_many_moves(problems, stops_nodes=True)
     if any(isinstance(request, DrainNode | StopClusterService) for request in requests):
         return caveats_of_many_moves(problems)
