@@ -39,7 +39,7 @@ def caveats_of_job(requests: Sequence[Request], problems: Sequence[Problem]) -> 
     if any(map(affects_whole_cluster, requests)):
         # The other warnings of a failure announce what its forecast tells.
         return caveats_of(filter(is_unknown, problems))
+    notes = [WITHOUT_MEMORY]
     if len(requests) > 1:
-        # That the migrations of one job wait for each other is in its time.
-        return caveats_of(problems, notes=(WITHOUT_MEMORY, "will-wait"))
-    return caveats_of(problems, notes=(WITHOUT_MEMORY,))
+        notes.append("will-wait")  # That the migrations of one job wait for each other is in its time.
+    return caveats_of(problems, notes)
