@@ -205,7 +205,9 @@ class RequestJob(Job[Draft]):
         preview = self.forecast.preview
         if forecast_seconds(self.forecast) is None or preview is None:
             return extended(without_duration(self.forecast), remarks, draft.details)
-        remarks = [*remarks_on_job(preview.consequences), *remarks]
+        # A fault that can keep the job from working precedes equally serious consequences, as in `rate_forecast`.
+        faults = [fault for fault in draft.faults() if fault in remarks]
+        remarks = [*faults[:1], *remarks_on_job(preview.consequences), *remarks]
         return self.promising(remarks, (*draft.details, rests_on(preview.consequences)))
 
     def promising(self, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
