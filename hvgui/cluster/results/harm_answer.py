@@ -108,6 +108,11 @@ _LASTING_WORDS = {
 
 
 def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
+    """Return `with_color_of_harm` as a dialog shows it, with lost redundancy in the quiet line."""
+    return with_redundancy_second(with_color_of_harm(brief, harm, now_ns))
+
+
+def with_color_of_harm(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
     """Return a job's answer with the color of its harm, led by the worst that it causes. `now_ns`: None for a draft.
 
     The job's own words can only add that a finding makes failure likely, which is amber, or that a fact isn't known.
@@ -124,7 +129,7 @@ def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
         brief = extended(brief, [Remark(Rating.UNKNOWN, _NOT_FORECAST)])
     elif harm.rating.rank > brief.rating.rank:
         brief = replace(brief, rating=harm.rating)
-    brief = with_redundancy_second(with_matching_figures(brief))
+    brief = with_matching_figures(brief)
     if text := anyway_text(harm, now_ns):
         brief = extended(brief, [Remark(NEUTRAL, text, ANYWAY)])
     return brief

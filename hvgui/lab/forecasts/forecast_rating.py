@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forecast_remarks, rests_on
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.harm_answer import rated, remarks_on_job
+from hvgui.cluster.results.harm_answer import remarks_on_job, with_color_of_harm
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.lab.forecasts.finding_remarks import faults_among, with_caveats
 from hvgui.lab.messages.frames import Forecast
@@ -67,7 +67,8 @@ def rate_forecast(requests: Sequence[Request], text: str, forecast: Forecast, wo
 
 def with_rating_of_job(brief: Brief, harm: Harm, own_words: str) -> Brief:
     """Return an answer with its caveats, rated as in a dialog. `own_words` stay in it, as there are no figures."""
-    brief = rated(with_caveats(brief, harm), harm)
+    # Lost redundancy stays a remark, by whose code a real confirmation makes it a warning.
+    brief = with_color_of_harm(with_caveats(brief, harm), harm)
     told = (brief.sentence, brief.outcome, *(remark.text for remark in brief.remarks))
     if own_words in told:
         return brief

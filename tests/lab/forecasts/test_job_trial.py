@@ -16,6 +16,7 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts import without_job
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.real_cluster.steps.cautions import with_redundancy_as_warning
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.problems import Severity
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -114,7 +115,9 @@ def test_checkpoint_that_is_taken_first_keeps_the_data():
 def test_lost_redundancy_is_a_warning_for_a_setting_and_a_note_for_a_job():
     record = small_record((small_vm(0, 0), small_vm(1, 1)), nodes=2)
     assert _forecast(PauseNode(NodeId(0)), record).brief.rating.is_trouble
-    assert _forecast(DrainNode(NodeId(0)), record).brief.rating is Rating.GOOD
+    drain = _forecast(DrainNode(NodeId(0)), record)
+    assert drain.brief.rating is Rating.GOOD
+    assert with_redundancy_as_warning(drain.brief, drain.consequences).rating.is_trouble
 
 
 def _with_slow_links(record):
