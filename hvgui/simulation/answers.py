@@ -104,6 +104,8 @@ def forecast_summary(forecast: Forecast) -> PrintedAnswer:
     if any(not entry.kind.is_blackout for entry in harm.vms):
         sentences.append(as_sentence(led_by_harm(Brief(""), harm).sentence))
     sentences += (caveat.text for caveat in harm.caveats if caveat.text not in forecast.message)
+    if harm.slow_disks is not None:
+        sentences += (remark.text for remark in harm.slow_disks.remarks())
     sentences += (anyway_text(harm), not_checked_line(forecast.not_checked))
     return PrintedAnswer(" ".join(filter(None, sentences)))
 

@@ -2,7 +2,7 @@
 
 =========================================================  =====
 A VM stays down, data is lost, or the job can't succeed    red
-A VM is interrupted and comes back, or a check warns       amber
+A VM is interrupted or slow for a while, or a check warns  amber
 A deciding fact isn't known                                gray
 No VM is interrupted                                       green
 =========================================================  =====
@@ -22,6 +22,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.incident import IncidentAccount, SpanState, VmOutage, VmRecovery
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.slow_disks import SlowDisks
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds
@@ -123,13 +124,15 @@ class Harm(msgspec.Struct, frozen=True):
     """What the simulation doesn't show: the faults that endanger the job, what isn't known, and plain notes."""
     anyway: tuple[VmHarm, ...] = ()
     """What happens to other VMs with or without the job, the worst first. It doesn't color the job."""
+    slow_disks: SlowDisks | None = None
+    """How other VMs fare while the job writes disk files. None: it writes none."""
 
     @property
     def rating(self) -> Rating:
         """Return the color of the job. Known harm comes before what isn't known."""
         if self.fails or self.loses_data or self.stops_cluster or self.has_lasting_vms:
             return Rating.BAD
-        if self.vms or self.risks:
+        if self.vms or self.risks or (self.slow_disks is not None and self.slow_disks.rating.is_trouble):
             return Rating.WARNING
         has_doubts = self.unjudged or any(caveat.rating is Rating.UNKNOWN for caveat in self.caveats)
         return Rating.GOOD if self.is_complete and not has_doubts else Rating.UNKNOWN

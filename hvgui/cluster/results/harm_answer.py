@@ -22,6 +22,7 @@ from hvgui.cluster.results.brief import (
 )
 from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.results.time_range import blackout_text, worst_blackout_seconds
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -35,7 +36,7 @@ ANYWAY = "anyway"
 """The code of the note on what would happen without the job too."""
 CLIENTS_NOTICE = "clients-notice"
 """The code of a headline that says so of a migration. A remedy is searched for it."""
-OF_HARM = (HARM, ANYWAY)
+OF_HARM = (HARM, ANYWAY, SLOW_DISKS)
 """The codes of the sentences that `rated` adds."""
 _ABOUT_FURTHER_FAILURES = (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES, Aspect.POOL_RESERVE, Aspect.RULES)
 _REDUNDANT_UNLESS_RED = (Aspect.QUORUM, Aspect.POOL_HEALTH)
@@ -125,6 +126,8 @@ def with_color_of_harm(brief: Brief, harm: Harm, now_ns: int | None = None) -> B
         brief = led_by_harm(brief, harm, now_ns)
     elif now_ns is None and harm.vms and not (brief.code or harm.fails):
         brief = replace(brief, code=_code_of(harm))  # The job's own words tell it.
+    if harm.slow_disks is not None:
+        brief = with_slow_disks(brief, harm.slow_disks.remarks())
     if harm.rating is Rating.UNKNOWN and not harm.is_complete:
         brief = extended(brief, [Remark(Rating.UNKNOWN, _NOT_FORECAST)])
     elif harm.rating.rank > brief.rating.rank:
@@ -132,6 +135,15 @@ def with_color_of_harm(brief: Brief, harm: Harm, now_ns: int | None = None) -> B
     brief = with_matching_figures(brief)
     if text := anyway_text(harm, now_ns):
         brief = extended(brief, [Remark(NEUTRAL, text, ANYWAY)])
+    return brief
+
+
+def with_slow_disks(brief: Brief, remarks: Iterable[Remark]) -> Brief:
+    """Return the answer with the sentence on other VMs' disks. A job that is running keeps its headline."""
+    for remark in remarks:
+        if brief.rating is Rating.IN_PROGRESS and remark.rating.is_trouble:
+            return replace(brief, remarks=(remark, *brief.remarks))
+        brief = extended(brief, [remark])
     return brief
 
 

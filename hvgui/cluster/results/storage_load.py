@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.results.metrics import Column, DiskActivity
+from hvgui.cluster.results.metrics import BusyDevice, Column, DiskActivity
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
 
 _RANGE_FACTOR = 4.0
@@ -88,15 +88,11 @@ def read_storage_load(disks: DiskActivity, san: SanId, own_vms: Collection[VmId]
     """Return the load of a SAN for the job on these VMs. Unless it `is_running`, their tasks are other jobs."""
     task_vms = own_vms if is_running else ()
     job_rates = disks.job_bytes_per_second.get(san, {})
-    devices = [device for device in disks.busy_devices if not device.job_vms.isdisjoint(task_vms)]
+    devices = _kept_busy_by(disks, task_vms)
 
     is_there = (disks.lun_san == san)[disks.entry_lun]
-    is_own_vm = np.zeros(len(disks.local_bytes_per_second), dtype=np.bool_)
-    is_own_vm[[vm for vm in own_vms if vm < len(is_own_vm)]] = True
-    is_other = is_there & (disks.entry_bytes_per_second > 0.0) & ~is_own_vm[disks.entry_vm]
-    is_busy_route = np.zeros(len(disks.route_added_seconds), dtype=np.bool_)
-    is_busy_route[[route for device in devices for route in device.routes]] = True
-    is_slowed = is_other & is_busy_route[disks.entry_route]
+    is_other = is_there & _is_of_other_vm(disks, own_vms)
+    is_slowed = is_other & _is_behind(disks, devices)
 
     routes = disks.entry_route[is_slowed if is_slowed.any() else is_other]
     usual_seconds = disks.route_usual_seconds[routes]
@@ -112,6 +108,47 @@ def read_storage_load(disks: DiskActivity, san: SanId, own_vms: Collection[VmId]
         slowed_vm_bits=_pack_bits(disks.entry_vm[is_slowed]),
         limiting_node=next((device.node for device in devices if device.is_full), None),
     )
+
+
+class GuestWaits(NamedTuple):
+    """The estimated latency of the VMs that wait behind a job. A VM has an entry for each of its LUNs."""
+
+    vms: NDArray[np.int64]
+    usual_seconds: Column
+    low_seconds: Column
+    high_seconds: Column
+
+
+def read_guest_waits(
+    disks: DiskActivity, sans: Collection[SanId], own_vms: Collection[VmId]
+) -> tuple[GuestWaits, float]:
+    """Return the waits behind the job of some VMs on these SANs, and the highest estimate for any other VM there."""
+    is_other = np.isin(disks.lun_san, list(sans))[disks.entry_lun] & _is_of_other_vm(disks, own_vms)
+    usual_seconds = disks.route_usual_seconds[disks.entry_route]
+    added_seconds = disks.route_added_seconds[disks.entry_route]
+    low_seconds = usual_seconds + added_seconds / _RANGE_FACTOR
+    high_seconds = usual_seconds + added_seconds * _RANGE_FACTOR
+    slowed = is_other & _is_behind(disks, _kept_busy_by(disks, own_vms))
+    waits = GuestWaits(disks.entry_vm[slowed], usual_seconds[slowed], low_seconds[slowed], high_seconds[slowed])
+    return waits, float(high_seconds[is_other].max(initial=0.0))
+
+
+def _kept_busy_by(disks: DiskActivity, vms: Collection[VmId]) -> list[BusyDevice]:
+    return [device for device in disks.busy_devices if not device.job_vms.isdisjoint(vms)]
+
+
+def _is_of_other_vm(disks: DiskActivity, own_vms: Collection[VmId]) -> NDArray[np.bool_]:
+    """Return by entry whether it's the traffic of a VM that isn't one of these."""
+    is_own_vm = np.zeros(len(disks.local_bytes_per_second), dtype=np.bool_)
+    is_own_vm[[vm for vm in own_vms if vm < len(is_own_vm)]] = True
+    return (disks.entry_bytes_per_second > 0.0) & ~is_own_vm[disks.entry_vm]
+
+
+def _is_behind(disks: DiskActivity, devices: Sequence[BusyDevice]) -> NDArray[np.bool_]:
+    """Return by entry whether its route leads through one of these devices."""
+    is_busy_route = np.zeros(len(disks.route_added_seconds), dtype=np.bool_)
+    is_busy_route[[route for device in devices for route in device.routes]] = True
+    return is_busy_route[disks.entry_route]
 
 
 def _estimate_range(usual_seconds: Column, added_seconds: Column) -> tuple[float, float]:

@@ -254,6 +254,10 @@ class Job(QObject, Generic[D]):
             return NO_HARM
         return preview.harm or NO_HARM
 
+    def describe_measured_wait(self) -> str:
+        """Return the sentence on how long other VMs have waited during a real step. Empty: it wasn't measured."""
+        return ""
+
     def harm_since_sent(self) -> Harm | None:
         """Return what the job has done to VMs, and still will. None: only the readings of a real cluster can tell."""
         return self.sent_harm.current() if self.backend.is_simulated else None

@@ -9,7 +9,9 @@ from functools import partial
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.slow_disks import format_wait
 from hvgui.cluster.results.storage_load import rank_by_harm
+from hvgui.cluster.rules.storage.neighbors import lun_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
@@ -22,9 +24,7 @@ from hvgui.gui.jobs.load_curves import local_traffic_curves, traffic_curves, tra
 from hvgui.gui.jobs.storage_contention import (
     SharedStorage,
     find_shared_storage,
-    format_wait,
     is_load_known,
-    lun_of,
     slowed_vm_bits,
 )
 from hvgui.gui.jobs.views import (

@@ -8,10 +8,19 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.harm import NO_HARM, Harm
-from hvgui.cluster.results.harm_answer import rated, with_agreed_harm, with_matching_figures, with_redundancy_second
+from hvgui.cluster.results.harm_answer import (
+    rated,
+    remark_with,
+    with_agreed_harm,
+    with_matching_figures,
+    with_quiet_line,
+    with_redundancy_second,
+)
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
@@ -23,6 +32,29 @@ _ALREADY_SO_CODES = ("nothing-to-do", "nothing-to-merge", "same-place")
 
 def rated_answer(job: Job[Any], brief: Brief) -> Brief:
     """Return a job's own words with the color of its harm. Until that is known, a draft isn't green."""
+    brief = _with_color(job, brief)
+    if job.phase.is_over:
+        brief = extended(brief, _list_past_waits(job))
+    # Who notices is worth the quiet line.
+    wait = remark_with(brief, SLOW_DISKS)
+    if wait is not None and not brief.outcome:
+        return with_quiet_line(brief, wait)
+    return brief
+
+
+def _list_past_waits(job: Job[Any]) -> list[Remark]:
+    """Return how other VMs have fared during a job that has ended. What was measured beats the estimate."""
+    if measured := job.describe_measured_wait():
+        return [Remark(NEUTRAL, measured, SLOW_DISKS)]
+    slow_disks = job.sent_harm.foreseen.slow_disks
+    if slow_disks is None or all(part.was_refused for part in job.parts):
+        return []
+    if job.phase is not JobPhase.DONE:
+        slow_disks = slow_disks.ended_after(in_seconds(job.times.ended_ns or 0) - job.times.start_seconds)
+    return slow_disks.remarks(is_over=True)
+
+
+def _with_color(job: Job[Any], brief: Brief) -> Brief:
     harm = job.harm()
     is_draft = job.phase is JobPhase.DRAFTING
     if harm is None:
@@ -50,6 +82,8 @@ def _rated_after_sending(job: Job[Any], brief: Brief, harm: Harm) -> Brief:
         other_harm = replace(
             harm, vms=tuple(entry for entry in harm.vms if entry.vm not in agreed_vms), loses_data=False
         )
+    if job.phase.is_over:
+        other_harm = replace(other_harm, slow_disks=None)
     return with_agreed_harm(rated(brief, other_harm, job.bridge.time_ns), agreed)
 
 

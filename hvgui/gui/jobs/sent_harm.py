@@ -155,6 +155,8 @@ class SentHarm(QObject):
         caused = (entry for entry in coming.vms if (entry.vm, entry.kind) not in anyway)
         own = [entry for entry in caused if not self._is_other_part(entry)]
         self._harm = replace(self._harm, resumable=coming.resumable).with_vms((*happened, *own))
+        # Each later answer only knows the rest of the job.
+        self._harm = replace(self._harm, slow_disks=self._harm.slow_disks or coming.slow_disks)
         self._job.update()
 
     def _is_other_part(self, entry: VmHarm) -> bool:

@@ -19,9 +19,11 @@ from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
 from hvgui.lab.forecasts.harm_watch import HarmWatch
 from hvgui.lab.forecasts.job_caveats import caveats_of_job, loses_stored_data
+from hvgui.lab.forecasts.slow_disk_watch import SlowDiskWatch
 from hvgui.lab.forecasts.without_job import CourseWithoutJob
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
+from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots
 
 
 class JobTrial:
@@ -53,6 +55,8 @@ class JobTrial:
         self._awaited = tuple(awaited)
         self._asked_tasks: set[TaskId] = set()
         self._problems: list[Problem] = []
+        merging_vms = {request.vm for request in requests if isinstance(request, DeleteSnapshot | MergeSnapshots)}
+        self._disk_watch = SlowDiskWatch(fork, self.begun, merging_vms)
 
     def apply(self, request: Request) -> run.Outcome:
         """Make one of the job's requests."""
@@ -69,8 +73,13 @@ class JobTrial:
     def run_to_end(self, is_late: Callable[[], bool], horizon_seconds: float = HORIZON_SECONDS) -> None:
         """Let time pass until the job is complete, `is_late` says so, or the horizon is reached."""
         horizon_ns = self.asked_ns + nanoseconds(horizon_seconds)
+
+        def should_stop() -> bool:
+            self._disk_watch.look()
+            return is_late() or self._is_complete()
+
         while not self._is_complete():
-            run.advance_to(self.fork, horizon_ns, self.recorder, lambda: is_late() or self._is_complete())
+            run.advance_to(self.fork, horizon_ns, self.recorder, should_stop)
             if not self._is_complete():
                 return
             # That has stopped in the middle of a moment, whose rest reports the last task and may begin another.
@@ -107,12 +116,13 @@ class JobTrial:
 
     def find_harm(self, is_late: Callable[[], bool]) -> Harm:
         """Let the minutes after the job pass, and return what the job answers for."""
+        slow_disks = self._disk_watch.find_effect()
         watch = HarmWatch(self.start, self.requests, self._awaited)
         harm = watch.harm(self.fork, self.recorder, self.ended_ns, is_late)
         # A job that is already running can't be left out.
         if self.requests or not self._awaited:
             harm = self._without_job.keep_caused_harm(harm, watch, self.fork, is_late)
-        return self._with_checks(harm)
+        return self._with_checks(replace(harm, slow_disks=slow_disks))
 
     def find_blackouts(self) -> Harm:
         """Return only the harm of the job's own migrations, for a simulation that lacks the VMs of other nodes."""

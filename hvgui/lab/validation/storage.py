@@ -15,6 +15,7 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
+from hvgui.cluster.results.slow_disks import ADVISED_LATENCY_SECONDS
 from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
@@ -65,8 +66,6 @@ from hvgui.requests.verdicts.storage_statements import (
     volume_state_statement,
 )
 
-ADVISED_LATENCY_SECONDS = 0.02
-"""Our own limit: the highest disk latency that a guest's database tolerates."""
 MAX_LATENCY_SECONDS = 1.0
 MIN_WITNESS_BYTES = 512 * MIB
 """Microsoft's advice for a disk witness."""

@@ -14,7 +14,7 @@ from hvgui.exchange.runbook.timed_commands import timed_jobs_in
 from hvgui.real_cluster.following.last_known_values import is_up
 
 CLOCKS_DIFFER_MS = 5_000
-_WRITING_STEPS = (RealStepKind.ADD_DISK, RealStepKind.IMPORT, RealStepKind.COPY)
+WRITING_STEPS = (RealStepKind.ADD_DISK, RealStepKind.IMPORT, RealStepKind.COPY)
 
 
 class StepStopwatch:
@@ -28,7 +28,7 @@ class StepStopwatch:
     def on_reading(self, reading: LightReading, open_steps: Iterable[SentStep]) -> None:
         """Note the other work on storage. Hyper-V doesn't list every kind, so the other steps count too."""
         others = (step for step in open_steps if step is not self._sent)
-        if any(step.goal.kind in _WRITING_STEPS for step in others):
+        if any(step.goal.kind in WRITING_STEPS for step in others):
             self._is_alone = False
         if not reading.cluster_answers or any(node.silence is not None and is_up(node) for node in reading.nodes):
             self._is_alone = False  # Nobody can tell.

@@ -5,11 +5,12 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
+from hvgui.cluster.rules.storage.neighbors import find_neighbors
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.live_readings import FileWork
 from hvgui.gui.jobs.real_writing.answer import describe_wait
-from hvgui.gui.jobs.real_writing.neighbors import NeighborWait, find_neighbors
+from hvgui.gui.jobs.real_writing.neighbors import NeighborWait
 from hvgui.gui.jobs.real_writing.speed import measure_speed
 from hvgui.gui.jobs.real_writing.written import PlannedWrite, WrittenSoFar
 from hvgui.lab.messages.step_progress import ProgressPoint, StepProgress

@@ -23,7 +23,6 @@ from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.storage_contention import slowed_text
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
@@ -147,12 +146,12 @@ def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot
     qtbot.waitUntil(lambda: has_time_in_headline(dialog))
     assert cluster_of(on_ntfs).sans[0].odx is False
     assert not dialog.guess.odx_question.isVisible()
-    assert slowed_text(dialog.job, dialog.job.place) == "It may slow down other VMs."
+    assert "It may slow down other VMs." in dialog.brief().text
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
     dialog.buttons.main.click()
     on_ntfs.bridge.session.play()
     qtbot.waitUntil(lambda: dialog.job.readings.storage_traffic.last_value > 0)
-    assert slowed_text(dialog.job, dialog.job.place)
+    assert "It may slow down other VMs." in dialog.brief().text
     assert "speed" not in [figure.label for figure in dialog.brief().figures]
 
 

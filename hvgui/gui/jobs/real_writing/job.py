@@ -5,14 +5,17 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.results.metrics import MeasuredDisks
+from hvgui.cluster.results.slow_disks import format_wait
+from hvgui.cluster.rules.storage.neighbors import find_neighbors
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.job import D, Job
-from hvgui.gui.jobs.real_writing.neighbors import NeighborWait, find_neighbors
+from hvgui.gui.jobs.real_writing.neighbors import NeighborWait
 from hvgui.gui.jobs.real_writing.written import PlannedWrite, WrittenSoFar
 from hvgui.gui.jobs.views import SECONDS_BEFORE
 from hvgui.gui.measurements.history import history_of
+from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.step_progress import StepProgress
 
 if TYPE_CHECKING:
@@ -30,6 +33,12 @@ class WritingJob(Job[D]):
         """None unless the job was sent as a real step that has something to write."""
         self.neighbor_wait = NeighborWait(0.0)
         super().__init__(bridge, vms)
+
+    def describe_measured_wait(self) -> str:
+        worst_seconds = self.neighbor_wait.worst_seconds
+        if worst_seconds is None:
+            return ""
+        return tr("Other VMs waited up to a measured {time} per I/O.", time=format_wait(worst_seconds))
 
     # What each kind must write
 

@@ -8,34 +8,8 @@ from statistics import fmean, median
 
 import numpy as np
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.values.ids import SanId, VmId
-
-
-def _san_of(cluster: Cluster, place: StoragePlace) -> SanId | None:
-    """An import puts a share's LUN on the SAN, although it's another server's."""
-    lun = place.lun
-    if place.volume in cluster.volumes and not cluster.volumes[place.volume].share:
-        lun = cluster.volumes[place.volume].lun
-    return cluster.luns[lun].san if lun in cluster.luns else None
-
-
-def find_neighbors(cluster: Cluster, place: StoragePlace, own_vms: Collection[VmId]) -> set[VmId]:
-    """Return the other running VMs with a disk on the same SAN, pool, share or drive."""
-    vms = set(place.vms_in(cluster))
-    san = _san_of(cluster, place)
-    if san is not None:
-        volumes = [StoragePlace(volume) for volume in cluster.volumes]
-        luns = [StoragePlace(lun=lun) for lun in cluster.luns]
-        for other in (*volumes, *luns):
-            if _san_of(cluster, other) == san:
-                vms.update(other.vms_in(cluster))
-    elif place.local_node is not None and not place.drive:
-        # The node's drives weren't read, so they count as one.
-        vms = {vm for vm in cluster.vms_on(place.local_node) if place.holds_any(cluster, cluster.vms[vm].disks)}
-    return {vm for vm in vms if vm not in own_vms and cluster.vms[vm].is_running}
+from hvgui.cluster.values.ids import VmId
 
 
 class NeighborWait:
@@ -69,6 +43,12 @@ class NeighborWait:
         self._means_seconds.append(mean_seconds)
         if seconds <= self._began_seconds and not isnan(mean_seconds):
             self._means_before.append(mean_seconds)
+
+    @property
+    def worst_seconds(self) -> float | None:
+        """The highest mean since the job began. None: nothing was measured."""
+        polls = zip(self._times_seconds, self._means_seconds, strict=True)
+        return max((mean for seconds, mean in polls if seconds > self._began_seconds and not isnan(mean)), default=None)
 
     def line(self) -> tuple[Column, Column]:
         """Return the moments and the means. NaN: nothing was measured."""

@@ -25,7 +25,6 @@ from hvgui.gui.jobs.figures import copy_figures, space_figures, time_figures
 from hvgui.gui.jobs.load_views import copy_views
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.storage_contention import slowed_text
 from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
@@ -159,7 +158,6 @@ class MoveStorageJob(RequestJob):
         if replaced_bytes := self.moved.replaced.total():
             size = marked(format_bytes(replaced_bytes), self._has_assumed_file)
             yield tr("The {size} that are already there are copied too.", size=size)
-        yield slowed_text(self, *self._places)
 
     def remarks(self) -> Iterator[Remark]:
         """Yield what a forecast of minutes can't see: how the volumes grow."""

@@ -42,7 +42,6 @@ from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.recorded_series import RecordedSeries
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.storage_contention import slowed_text
 from hvgui.gui.jobs.views import (
     GraphView,
     plain_curve,
@@ -475,8 +474,6 @@ class DeleteCheckpointJob(CheckpointJob):
     def reasons(self) -> Iterator[str]:
         if self._checkpoint_name:
             yield self._what_is_lost()
-        if writes_anything(self) or self.time_range is not None:
-            yield slowed_text(self, self._place)
         if self._is_chain_unknown:
             return
         if self._freed_bytes:

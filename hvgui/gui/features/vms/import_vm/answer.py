@@ -36,7 +36,7 @@ from hvgui.gui.jobs.figures import copy_figures, mark_as_minimum, space_figures,
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
 from hvgui.gui.jobs.sent_answer import describe_sent
-from hvgui.gui.jobs.storage_contention import is_load_known, slowed_text
+from hvgui.gui.jobs.storage_contention import is_load_known
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import running_job_text, silence_text
 from hvgui.gui.model.labels.remarks import remarks_of, second_copy_remarks
@@ -100,9 +100,7 @@ def _from_forecast(job: ImportJob) -> Brief:
     elif _copies_unbounded_files(job):
         times = _as_minimums(job, forecast_times(forecast.preview, only_fast_end=True))
     brief = replace(brief, figures=_with_sizes(job, times))
-    return with_reasons(
-        brief, (slowed_text(job, job.place, *job.sources), _where_files_go(job), _memory_left_behind(job))
-    )
+    return with_reasons(brief, (_where_files_go(job), _memory_left_behind(job)))
 
 
 def _copies_unbounded_files(job: ImportJob) -> bool:
@@ -249,7 +247,7 @@ def _while_running(job: ImportJob) -> Brief:
     figures = list(_as_minimums(job, running_times(job)))
     if job.parts.have_active:
         sentence = tr("Copying the files")
-        quiet_line = slowed_text(job, job.place, *job.sources) or _where_files_go(job)
+        quiet_line = _where_files_go(job)
         if is_load_known(job, job.place):
             figures += speed_figures(job)
         figures += islice(_sizes(job), max(0, _MAX_FIGURES - len(figures)))

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.rules.storage.neighbors import lun_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
@@ -14,7 +15,6 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.load_views import copy_views
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.storage_contention import lun_of
 from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.space.space_parts import SpaceChange
 from hvgui.gui.style.translate import tr

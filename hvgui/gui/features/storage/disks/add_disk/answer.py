@@ -35,7 +35,7 @@ from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures, w
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
 from hvgui.gui.jobs.sent_answer import describe_sent
-from hvgui.gui.jobs.storage_contention import is_load_known, slowed_text
+from hvgui.gui.jobs.storage_contention import is_load_known
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text, silence_text
 from hvgui.gui.style.translate import counted, tr
@@ -111,8 +111,6 @@ def _doubts(job: AddDiskJob) -> Iterator[Remark]:
 
 def _side_effects(job: AddDiskJob) -> Iterator[str]:
     added = job.added
-    if added.writing_bytes:
-        yield slowed_text(job, job.place)
     if added.controllers:
         yield counted(added.controllers, "A SCSI controller will be added.", "{count} SCSI controllers will be added.")
     blank_slots = {disk.slot for disk in added.disks if is_blank(disk)}
@@ -156,10 +154,9 @@ def _running_answer(job: AddDiskJob) -> Brief:
     elif job.task is not None and job.added.writing_bytes:
         headline = counted(count, "Writing the new disk", "Writing the new disks")
     sentences = [tr("{vm} keeps running.", vm=job.vm.name)] if job.vm.is_running else []
-    sentences.append(slowed_text(job, job.place))
     speeds = speed_figures(job) if is_load_known(job, job.place) else ()
     figures = (*time_figures(job), *speeds, *_space_left(job))
-    return Brief(headline, Rating.IN_PROGRESS, outcome=" ".join(filter(None, sentences)), figures=figures)
+    return Brief(headline, Rating.IN_PROGRESS, outcome=" ".join(sentences), figures=figures)
 
 
 # After its end
