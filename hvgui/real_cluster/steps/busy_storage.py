@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from statistics import median
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.slow_disks import ADVISED_LATENCY_SECONDS, SlowDisks, format_wait
@@ -21,9 +21,19 @@ from hvgui.real_cluster.steps.stopwatch import WRITING_STEPS
 MEASURED_WAIT = "measured-wait"
 """The code of the remark that takes the place of the forecast's estimate."""
 _MAX_NAMED_JOBS = 3
+_JOB_NAMES = {
+    TaskKind.ADD_DISKS: "a new disk",
+    TaskKind.EXPAND_DISK: "an expansion",
+    TaskKind.MERGE: "a merge",
+    TaskKind.STORAGE_MIGRATION: "a storage migration",
+    TaskKind.IMPORT: "an import",
+    TaskKind.CLONE: "a copy",
+    TaskKind.CREATE: "a new VM",
+}
+"""Each kind of task that `writes_disks`."""
 
 
-def list_slow_disks(proposal: StepProposal) -> list[SlowDisks]:
+def _list_slow_disks(proposal: StepProposal) -> list[SlowDisks]:
     """Return the effect on other VMs of each step that writes disk files."""
     forecasts = (part.forecast for part in proposal.every_step if part.forecast is not None)
     return [forecast.harm.slow_disks for forecast in forecasts if forecast.harm.slow_disks is not None]
@@ -33,7 +43,7 @@ def describe_busy_storage(
     proposal: StepProposal, cluster: Cluster, reading: LightReading, steps: Iterable[ExecutedStep]
 ) -> Iterator[Remark]:
     """Yield how long other VMs wait already, and the storage jobs that are running. The forecast has neither."""
-    effects = list_slow_disks(proposal)
+    effects = _list_slow_disks(proposal)
     if not effects:
         return
     titles = _list_running_jobs(cluster, reading, steps)
@@ -65,5 +75,9 @@ def _list_running_jobs(cluster: Cluster, reading: LightReading, steps: Iterable[
         return job.vm not in own_vms and not (job.kind.creates_vm and job.node in importing_nodes)
 
     running = (job for job in reading.jobs if job.kind.writes_disks and not job.state.has_ended)
-    foreign = (f"{label(job.kind)} ({names.get(job.vm, job.node)})" for job in running if is_foreign(job))
+    foreign = (f"{_JOB_NAMES[job.kind]} {_subject_of(job, names)}" for job in running if is_foreign(job))
     return [*(step.title for step in own), *foreign]
+
+
+def _subject_of(job: JobReading, vm_names: Mapping[str, str]) -> str:
+    return f"of {vm_names[job.vm]}" if job.vm in vm_names and not job.kind.creates_vm else f"on {job.node}"

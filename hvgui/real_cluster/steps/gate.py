@@ -35,6 +35,7 @@ from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
 from hvgui.real_cluster.steps.boot_watch import BootWatch
+from hvgui.real_cluster.steps.busy_storage import describe_busy_storage
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, recall_failures, steps_in_the_way
 from hvgui.real_cluster.steps.failure_checker import FailureChecker
 from hvgui.real_cluster.steps.journal import StepJournal
@@ -391,7 +392,8 @@ class ChangeGate:
         remarks = (*overlaps, *self._warnings(proposal, cluster), *proposal.step.remarks)
         failures = tuple(recall_failures((part.goal for part in proposal.every_step), self.steps))
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks), earlier_failures=failures)
-        proposal = replace(proposal, news=tuple(query.list_remarks(proposal, cluster)))
+        busy_storage = describe_busy_storage(proposal, cluster, last.reading, self.steps)
+        proposal = replace(proposal, news=(*query.list_remarks(proposal, cluster), *busy_storage))
         if not query.is_preview and query.answer is self._newest and not query.answer.cancelled():
             self._unsent = _ProposalBasis(proposal, last.reading, cluster, query.values, last.configuration)
         resolve_future(query.answer, proposal)

@@ -12,6 +12,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, CautionDetail, Detail, Remark, brief_of, extended, rests_on, sentences_of
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.rating import NEUTRAL, Rating, worst_rating
+from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.assumed_marker import marked
@@ -21,6 +22,7 @@ from hvgui.gui.model.labels.remarks import not_checked_detail, second_copy_remar
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.uncertainty_note import without_wide_range
 from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown, saves_vm_first
+from hvgui.real_cluster.steps.busy_storage import MEASURED_WAIT
 from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward, with_redundancy_as_warning
 from hvgui.real_cluster.steps.difference.duration import add_durations
 from hvgui.real_cluster.steps.difference.vm_values import ChangeSubject
@@ -67,7 +69,10 @@ def _list_remarks(proposal: StepProposal, predicted: Brief, cluster: Cluster) ->
     yield from proposal.news
     if proposal.left_out:
         yield Remark(Rating.WARNING, proposal.left_out)
-    yield from (Remark(before_a_step(remark.rating), remark.text) for remark in predicted.remarks)
+    is_wait_measured = any(remark.code == MEASURED_WAIT for remark in proposal.news)
+    for remark in predicted.remarks:
+        if not (is_wait_measured and remark.code == SLOW_DISKS):
+            yield Remark(before_a_step(remark.rating), remark.text)
     known_texts = {remark.text for remark in predicted.remarks} | _list_replaced_texts(proposal)
     for part in proposal.every_step:
         yield from (Remark(Rating.WARNING, text) for text in part.step.remarks if text not in known_texts)
