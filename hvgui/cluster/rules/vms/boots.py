@@ -145,9 +145,9 @@ def _is_speed_made_up(cluster: Cluster, san_id: SanId) -> bool:
 
 def _demand_of(cluster: Cluster, vm: VirtualMachine) -> Demand:
     if vm.state is VmState.STARTING:
-        san = boot_san(cluster, vm)
+        san_id = boot_san(cluster, vm)
         on_node: Demand = [((BOOTS_ON_NODE, vm.owner), 1.0)]
-        return on_node if san is None else [*on_node, ((BOOTS_FROM_SAN, san), 1.0)]
+        return on_node if san_id is None else [*on_node, ((BOOTS_FROM_SAN, san_id), 1.0)]
     if vm.state not in (VmState.RUNNING, VmState.STOPPING):
         return []
     busy_share = min(_average(vm.load.cpu), vm.scheduling.limit_percent / 100.0)
