@@ -26,6 +26,7 @@ from hvgui.lab.failures.trial import FailureTrial, outages_in, try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.forecast import MAX_SECONDS_FOLLOWED, failure_in, forecast_of_trial
 from hvgui.lab.forecasts.harm_watch import HarmWatch
+from hvgui.lab.forecasts.without_job import CourseWithoutJob
 from hvgui.lab.what_if.failure_answer import failure_answer, partition_text, remarks_beyond_harm
 from hvgui.lab.what_if.trial import with_repair
 from hvgui.requests.core.request import Request
@@ -69,7 +70,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     outages = tuple(outages_in(trial.world, trial.recorder))
     network_losses = tuple(loss for outage in outages for loss in outage.network_losses)
     warnings = [problem for failure in failures for problem in failure.check(trial.before)]
-    harm = _harm_of(trial, world, outages, is_late)
+    harm = _harm_of(trial, world, requests, outages, is_late)
     remarks = [] if rated_failure is not None else list(remarks_beyond_harm(trial, outages, warnings))
     quiet_line = ""
     if isinstance(requests[0], PartitionNetwork) and trial.has_quorum:
@@ -97,11 +98,21 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
 
 
 def _harm_of(
-    trial: FailureTrial, start: World, outages: Sequence[IncidentAccount], is_late: Callable[[], bool]
+    trial: FailureTrial,
+    start: World,
+    requests: Sequence[Request],
+    outages: Sequence[IncidentAccount],
+    is_late: Callable[[], bool],
 ) -> Harm:
     """Return the harm with the times of the chart, and with whatever else happens until five minutes later."""
-    watched = HarmWatch(start, ()).harm(trial.world.fork(), trial.recorder, trial.world.now_ns, is_late)
+    watch = HarmWatch(start, ())
+    later = trial.world.fork()
+    watched = watch.harm(later, trial.recorder, trial.world.now_ns, is_late)
     out_of_space = {entry.vm for entry in watched.vms if entry.is_lasting and entry.kind is HarmKind.PAUSE}
+    # A volume may fill up without the failure too.
+    pauses = watched.filter_vms(lambda entry: entry.vm in out_of_space)
+    anyway = CourseWithoutJob(start, requests).keep_caused_harm(pauses, watch, later, is_late).anyway
+    watched = replace(watched.filter_vms(lambda entry: entry not in anyway), anyway=anyway)
     charted = [entry for entry in harm_of_outages(outages).vms if entry.vm not in out_of_space]
     charted_vms = {entry.vm for entry in charted}
     others = (entry for entry in watched.vms if entry.is_lasting or entry.vm not in charted_vms)

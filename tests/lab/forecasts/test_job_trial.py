@@ -16,10 +16,12 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts import without_job
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.what_if.failure_preview import preview_failure
 from hvgui.real_cluster.steps.cautions import with_redundancy_as_warning
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.problems import Severity
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
@@ -52,6 +54,13 @@ def test_volume_that_fills_up_anyway_is_one_line_without_color(request_):
     (line,) = (remark.text for remark in found.brief.remarks if remark.code == ANYWAY)
     assert line == "VM05 would pause after about 3 min, with or without this job. Volume2 runs out of space."
     assert (found.brief.rating, found.harm.vms) == (Rating.GOOD, ())
+
+
+def test_failure_does_not_answer_for_a_volume_that_fills_up_anyway():
+    record = _lab("tight", 0)
+    other_node = next(node.id for node in record.nodes if node.id != record.vms[WRITER].owner)
+    harm = preview_failure(new_world(record, 1), (CrashNode(other_node),), lambda: None).harm
+    assert ([entry.vm for entry in harm.anyway], harm.has_lasting_vms) == ([WRITER], False)
 
 
 def test_pause_during_a_long_job_does_not_color_it_either():
