@@ -35,7 +35,8 @@ from hvgui.exchange.tables.sizing_result import Proposal, Sizing
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.features.new_lab.create_lab.storage import drive_size_field
 from hvgui.gui.features.new_lab.import_table_columns import ColumnsPage, largest_text, totals_text
-from hvgui.gui.features.new_lab.sizing_panel import SizingPanel, sizing_rating, sizing_sentence
+from hvgui.gui.features.new_lab.sizing_answer import sizing_rating, sizing_sentence
+from hvgui.gui.features.new_lab.sizing_panel import SizingPanel
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, WrappedLabel, enable_unless, vbox
