@@ -11,6 +11,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.shell.tour.prerequisites import MissingObjectError, Need, Obstacle
+from hvgui.gui.shell.tour.remedies import Remedy
 from hvgui.gui.style.translate import tr
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.problems import blockers
@@ -53,7 +54,7 @@ class StepPreparation(QObject):
         self._has_begun = False
         """Whether the needs were met. What the step then does may undo them for a while."""
         self._to_do = deque(does)
-        self._allowed_remedy = ""
+        self._allowed_remedy: Remedy | None = None
         self._until_ns: int | None = None
         self._skipped_ns = 0
         self._undo_step = object()
@@ -99,7 +100,9 @@ class StepPreparation(QObject):
 
     def _was_allowed(self, obstacle: Obstacle) -> bool:
         """Return whether this is the remedy that the user has accepted, or a wait that follows it."""
-        return obstacle.remedy == self._allowed_remedy or bool(self._allowed_remedy and not obstacle.requests)
+        if self._allowed_remedy is None:
+            return False
+        return obstacle.remedy == self._allowed_remedy or not obstacle.requests
 
     def _obstacle_of(self, need: Need) -> Obstacle | None:
         cluster = self._bridge.cluster

@@ -22,6 +22,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.values.units import GIB, MIB, format_link_speed
+from hvgui.gui.shell.tour.remedies import Action, Remedy
 from hvgui.gui.style.translate import tr
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.checks.disk_plan import ExistingDisk
@@ -63,8 +64,8 @@ class Obstacle:
     """Why a step can't be shown yet, and what helps."""
 
     sentence: str
-    remedy: str = ""
-    """The text of the button. Empty: only starting over helps."""
+    remedy: Remedy | None = None
+    """What the button offers. None: only starting over helps."""
     requests: tuple[Request, ...] = ()
     """What the button asks for. Without any, it lets time pass."""
 
@@ -105,7 +106,7 @@ def to_other_node(cluster: Cluster, name: str) -> LiveMigrate:
 
 def wait(sentence: str) -> Obstacle:
     """Return an obstacle that only time removes."""
-    return Obstacle(sentence, tr("Skip ahead"))
+    return Obstacle(sentence, Remedy(Action.WAIT))
 
 
 def together(*parts: Need) -> Need:
@@ -133,18 +134,18 @@ def _start(vm: VirtualMachine) -> Obstacle | None:
         return _busy(vm)
     request = ResumeVm(vm.id) if vm.state is VmState.PAUSED else StartVm(vm.id)
     sentence = tr("{vm} is {state}.", vm=vm.name, state=label(vm.state))
-    return _busy(vm) or Obstacle(sentence, tr("Start {vm}", vm=vm.name), (request,))
+    return _busy(vm) or Obstacle(sentence, Remedy(Action.START_VM, vm.name), (request,))
 
 
 def _shut_down(vm: VirtualMachine, sentence: str) -> Obstacle | None:
     if vm.state is VmState.OFF:
         return _busy(vm)
     if not vm.guest.integration_components:  # Hyper-V can't ask such a guest to shut down.
-        return _start(vm) or Obstacle(sentence, tr("Turn off {vm}", vm=vm.name), (TurnOffVm(vm.id),))
-    return _start(vm) or Obstacle(sentence, tr("Shut down {vm}", vm=vm.name), (ShutDownVm(vm.id),))
+        return _start(vm) or Obstacle(sentence, Remedy(Action.TURN_OFF_VM, vm.name), (TurnOffVm(vm.id),))
+    return _start(vm) or Obstacle(sentence, Remedy(Action.SHUT_DOWN_VM, vm.name), (ShutDownVm(vm.id),))
 
 
-def _as_part_of(sentence: str, remedy: str, step: Obstacle) -> Obstacle:
+def _as_part_of(sentence: str, remedy: Remedy, step: Obstacle) -> Obstacle:
     """Return one step of a longer remedy under the name of the whole."""
     return Obstacle(sentence, remedy, step.requests)
 
@@ -157,16 +158,16 @@ def nodes_up(cluster: Cluster) -> Obstacle | None:
     for link in cluster.links.values():
         if not link.up:
             sentence = tr("A network link of {node} is down.", node=cluster.nodes[link.node].name)
-            return Obstacle(sentence, tr("Restore the link"), (RestoreLink(link.node, link.network),))
+            return Obstacle(sentence, Remedy(Action.RESTORE_LINK), (RestoreLink(link.node, link.network),))
     nodes = [node_named(cluster, name) for name in ("NODE1", "NODE2")]
     for node in nodes:
         sentence = tr("{node} is {state}.", node=node.name, state=label(node.state))
         if node.state is NodeState.PAUSED:
-            return Obstacle(sentence, tr("Resume {node}", node=node.name), (ResumeNode(node.id),))
+            return Obstacle(sentence, Remedy(Action.RESUME_NODE, node.name), (ResumeNode(node.id),))
         if node.state is NodeState.DOWN and node.has_power:
-            return Obstacle(sentence, tr("Start its Cluster service"), (StartClusterService(node.id),))
+            return Obstacle(sentence, Remedy(Action.START_SERVICE), (StartClusterService(node.id),))
         if node.state is NodeState.DOWN:
-            return Obstacle(sentence, tr("Power on {node}", node=node.name), (PowerOnNode(node.id),))
+            return Obstacle(sentence, Remedy(Action.POWER_ON, node.name), (PowerOnNode(node.id),))
     late = next((node for node in nodes if not node.is_up), None)
     if late is None:
         return None
@@ -183,7 +184,7 @@ def link_speed(bytes_per_second: float) -> Need:
             return None
         return Obstacle(
             tr("The network Cluster runs at {speed}.", speed=format_link_speed(other[0].bytes_per_second)),
-            tr("Set it to {speed}", speed=format_link_speed(bytes_per_second)),
+            Remedy(Action.SET_LINK_SPEED, format_link_speed(bytes_per_second)),
             tuple(SetLinkSpeed(link.node, link.network, bytes_per_second) for link in other),
         )
 
@@ -200,7 +201,8 @@ def empty(name: str) -> Need:
         steps = [step for vm in vms if vm.state.holds_memory and (step := _shut_down(vm, sentence))]
         if not steps and not cluster.tasks_on(node.id):
             return None
-        return Obstacle(sentence, tr("Shut them down"), tuple(request for step in steps for request in step.requests))
+        requests = tuple(request for step in steps for request in step.requests)
+        return Obstacle(sentence, Remedy(Action.EMPTY_NODE), requests)
 
     return need
 
@@ -217,14 +219,15 @@ def processor_in(name: str, model: str, sockets: int | None = None) -> Need:
             "{node} has an {model} now. Changing it shuts down its VMs.", node=name, model=node.processor.model
         )
         change = Obstacle(sentence, requests=(ReplaceProcessors(node.id, model, sockets or node.processor.sockets),))
-        return _as_part_of(sentence, tr("Install the {model}", model=wanted.name), empty(name)(cluster) or change)
+        return _as_part_of(sentence, Remedy(Action.INSTALL_PROCESSOR, wanted.name), empty(name)(cluster) or change)
 
     return need
 
 
 def load_watch(wanted: LoadWatch) -> Need:
     """Need these settings of load balancing."""
-    obstacle = Obstacle(tr("Load balancing has other settings."), tr("Change them"), (SetLoadWatch(wanted),))
+    sentence = tr("Load balancing has other settings.")
+    obstacle = Obstacle(sentence, Remedy(Action.CHANGE_BALANCING), (SetLoadWatch(wanted),))
     return lambda cluster: None if cluster.load_watch == wanted else obstacle
 
 
@@ -238,11 +241,13 @@ def has_shared_volume(cluster: Cluster) -> Obstacle | None:
     if cluster.volumes:
         return None
     if not cluster.has_shared_volumes:
-        return Obstacle(tr("Cluster Shared Volumes aren't enabled yet."), tr("Enable them"), (EnableSharedVolumes(),))
+        sentence = tr("Cluster Shared Volumes aren't enabled yet.")
+        return Obstacle(sentence, Remedy(Action.ENABLE_VOLUMES), (EnableSharedVolumes(),))
     lun = _unused_lun(cluster)
     if lun is None:
         return free_lun(cluster)
-    return Obstacle(tr("Cluster Shared Volumes have no storage yet."), tr("Add a LUN"), (AddSharedVolume(lun.id),))
+    sentence = tr("Cluster Shared Volumes have no storage yet.")
+    return Obstacle(sentence, Remedy(Action.ADD_LUN), (AddSharedVolume(lun.id),))
 
 
 def _unused_lun(cluster: Cluster) -> Lun | None:
@@ -258,7 +263,7 @@ def free_lun(cluster: Cluster) -> Obstacle | None:
     taken = {lun.name for lun in cluster.luns.values()}
     name = next(name for number in count(2) if (name := f"LUN Shared {number}") not in taken)
     request = CreateLun(next(iter(cluster.sans)), name, _NEW_LUN_BYTES)
-    return Obstacle(tr("Every LUN is in use."), tr("Create another LUN"), (request,))
+    return Obstacle(tr("Every LUN is in use."), Remedy(Action.CREATE_LUN), (request,))
 
 
 # Virtual machines
@@ -281,7 +286,7 @@ def load(name: str, wanted: Load) -> Need:
         vm = vm_named(cluster, name)
         if vm.load in (wanted, wanted.in_place_of(vm.load)):
             return None
-        return Obstacle(tr("{vm} has another load.", vm=name), tr("Change it"), (SetLoad(vm.id, wanted),))
+        return Obstacle(tr("{vm} has another load.", vm=name), Remedy(Action.CHANGE_VM), (SetLoad(vm.id, wanted),))
 
     return need
 
@@ -316,7 +321,7 @@ def maximum_memory(name: str, size_bytes: int) -> Need:
         if vm.memory.settings == wanted:
             return _start(vm)
         sentence = tr("{vm} has another maximum.", vm=name)
-        return _start(vm) or Obstacle(sentence, tr("Change it"), (RestartWithMemory(vm.id, wanted),))
+        return _start(vm) or Obstacle(sentence, Remedy(Action.CHANGE_VM), (RestartWithMemory(vm.id, wanted),))
 
     return need
 
@@ -357,7 +362,7 @@ def on_shared_volume(name: str, node: str, workload: str) -> Need:
             workload=workload,
             installed_bytes=_INSTALLED_BYTES,
         )
-        return Obstacle(tr("{vm} doesn't exist yet.", vm=name), tr("Create {vm}", vm=name), (request,))
+        return Obstacle(tr("{vm} doesn't exist yet.", vm=name), Remedy(Action.CREATE_VM, name), (request,))
 
     return need
 
@@ -403,7 +408,7 @@ def running_on(name: str, node: str) -> Need:
         sentence = tr("{vm} isn't on {node}.", vm=name, node=node)
         live = LiveMigrate(vm.id, target.id, queue=True)
         move = MoveVm(vm.id, target.id) if blockers(live.check(cluster)) else live
-        return _busy(vm) or room_for(name)(cluster) or Obstacle(sentence, tr("Move it there"), (move,))
+        return _busy(vm) or room_for(name)(cluster) or Obstacle(sentence, Remedy(Action.MOVE_VM), (move,))
 
     return need
 
@@ -418,7 +423,7 @@ def may_fail_over(name: str) -> Need:
         policy = replace(vm.failover, most_failures=len(vm.failed_over_ns) + 1)
         request = SetFailoverPolicy(vm.id, policy, vm.anti_affinity, vm.start_delay_seconds, vm.priority)
         sentence = tr("{vm} has used up its failovers, so the cluster would leave it failed.", vm=name)
-        return Obstacle(sentence, tr("Allow one more"), (request,))
+        return Obstacle(sentence, Remedy(Action.ALLOW_FAILOVER), (request,))
 
     return need
 
@@ -441,7 +446,7 @@ def compatibility(name: str, *, is_on: bool) -> Need:
         template = "Processor compatibility is off for {vm}." if is_on else "Processor compatibility is on for {vm}."
         sentence = tr(template, vm=name)
         change = Obstacle(sentence, requests=(SetProcessors(vm.id, vm.vcpus, vm.scheduling, compatibility=is_on),))
-        remedy = tr("Shut it down and turn it on" if is_on else "Shut it down and turn it off")
+        remedy = Remedy(Action.TURN_ON_COMPATIBILITY if is_on else Action.TURN_OFF_COMPATIBILITY)
         return _as_part_of(sentence, remedy, _shut_down(vm, sentence) or change)
 
     return need
@@ -457,8 +462,8 @@ def uses_newer_instructions(cluster: Cluster) -> Obstacle | None:
     if step is None and vm.owner != node.id:
         step = _shut_down(vm, "") or Obstacle("", requests=(MoveVm(vm.id, node.id),))
     sentence = tr("WEB01 must have been started on NODE2, without processor compatibility.")
-    step = step or _start(vm) or Obstacle("", "", (ShutDownVm(vm.id),))
-    return _as_part_of(sentence, tr("Restart it that way"), step)
+    step = step or _start(vm) or Obstacle("", requests=(ShutDownVm(vm.id),))
+    return _as_part_of(sentence, Remedy(Action.RESTART_ON_NEWER_NODE), step)
 
 
 def linux_drivers(cluster: Cluster) -> Obstacle | None:
@@ -467,7 +472,7 @@ def linux_drivers(cluster: Cluster) -> Obstacle | None:
     if vm.guest.integration_components or not vm.is_running or _busy(vm):
         return _start(vm)
     request = ResetVm(vm.id) if vm.guest.components_at_restart else InstallIntegrationServices(vm.id)
-    return Obstacle(tr("LINUX01 uses emulated devices."), tr("Install the drivers"), (request,))
+    return Obstacle(tr("LINUX01 uses emulated devices."), Remedy(Action.INSTALL_DRIVERS), (request,))
 
 
 # The disks of FS01
@@ -489,7 +494,8 @@ def data_disk_removed(cluster: Cluster) -> Obstacle | None:
     disk = data_disk(cluster)
     if disk is None:
         return None
-    return _busy(vm) or Obstacle(tr("The data disk is attached."), tr("Remove it"), (RemoveDisk(vm.id, disk.slot),))
+    request = RemoveDisk(vm.id, disk.slot)
+    return _busy(vm) or Obstacle(tr("The data disk is attached."), Remedy(Action.REMOVE_DATA_DISK), (request,))
 
 
 def data_disk_attached(cluster: Cluster) -> Obstacle | None:
@@ -501,7 +507,7 @@ def data_disk_attached(cluster: Cluster) -> Obstacle | None:
     if key is None:
         raise MissingObjectError(tr("the data disk of FS01"))
     request = AddDisks(vm.id, (ExistingDisk(key),))
-    return _busy(vm) or Obstacle(tr("The data disk is detached."), tr("Add it again"), (request,))
+    return _busy(vm) or Obstacle(tr("The data disk is detached."), Remedy(Action.ADD_DATA_DISK), (request,))
 
 
 def no_physical_disk(cluster: Cluster) -> Obstacle | None:
@@ -511,4 +517,4 @@ def no_physical_disk(cluster: Cluster) -> Obstacle | None:
     if not requests:
         return None
     sentence = tr("FS01 has a pass-through disk, whose LUN would have to move in either case.")
-    return _busy(vm) or Obstacle(sentence, tr("Remove that disk"), requests)
+    return _busy(vm) or Obstacle(sentence, Remedy(Action.REMOVE_PHYSICAL_DISK), requests)

@@ -118,7 +118,7 @@ class TourPresenter(QObject):
         if preparation.is_working or obstacle is None:
             return _waiting(tr("Skipping ahead..."))
         if obstacle.remedy:
-            return NextAction(obstacle.remedy, preparation.allow, obstacle.sentence, is_trouble=True)
+            return NextAction(obstacle.remedy.label, preparation.allow, obstacle.sentence, is_trouble=True)
         return self._past_dead_end(obstacle.sentence)
 
     def _while_playing(self) -> NextAction | None:
