@@ -155,11 +155,23 @@ def extended(brief: Brief, remarks: Iterable[Remark] = (), details: Iterable[Det
     all_remarks = _worst_first((*brief.remarks, *remarks))
     all_details = tuple(detail for detail in (*brief.details, *details) if detail.lines)
     brief = replace(brief, remarks=all_remarks, details=all_details)
-    # A plain note never changes the color.
-    reasons = [remark for remark in all_remarks if remark.rating is not Rating.IN_PROGRESS]
-    if reasons and reasons[0].rating.rank > brief.rating.rank:
-        return led_by(brief, reasons[0])
+    if reason := find_worse_reason(brief.rating, all_remarks):
+        return led_by(brief, reason)
     return replace(brief, remarks=tuple(remark for remark in all_remarks if remark.text != brief.sentence))
+
+
+def find_worse_reason(rating: Rating, remarks: Iterable[Remark]) -> Remark | None:
+    """Return the remark that takes the place of a sentence with this rating, if any does."""
+    # A plain note never changes the color.
+    reasons = [remark for remark in _worst_first(remarks) if remark.rating is not Rating.IN_PROGRESS]
+    if reasons and reasons[0].rating.rank > rating.rank:
+        return reasons[0]
+    return None
+
+
+def is_made_conditional(rating: Rating, reason: Remark) -> bool:
+    """Return whether a sentence with this rating only holds if the fault of the leading reason doesn't interfere."""
+    return rating is Rating.GOOD and reason.code == _REAL_FAULT
 
 
 def add_lasting_warnings(result: Brief, warnings: Iterable[Remark]) -> Brief:
@@ -198,7 +210,7 @@ def led_by(brief: Brief, reason: Remark) -> Brief:
         pass
     elif outcome or brief.rating.is_trouble:
         remarks.insert(0, Remark(brief.rating, as_sentence(brief.sentence), brief.code))
-    elif brief.rating is Rating.GOOD and reason.code == _REAL_FAULT:
+    elif is_made_conditional(brief.rating, reason):
         outcome = f"Only if no fault interferes: {as_sentence(brief.sentence)}"
     else:
         outcome = as_sentence(brief.sentence)

@@ -3,13 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import PENDING, Brief, Remark, as_sentence, brief_of, extended, rests_on
+from hvgui.cluster.results.brief import (
+    PENDING,
+    Brief,
+    Remark,
+    as_sentence,
+    brief_of,
+    extended,
+    find_worse_reason,
+    is_made_conditional,
+    rests_on,
+)
 from hvgui.cluster.results.harm_answer import at_most_amber, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
@@ -57,6 +68,15 @@ _FAST_MOTION = (
 )
 _CLEARLY_LESS = 0.9
 _NOT_ADJUSTED_CODES = ("no-integration-components", "silent-memory-driver", "stuck-memory")
+
+
+class _FullAnswer(NamedTuple):
+    """An answer with all its remarks, and the parts that its sentence and its outcome were made of."""
+
+    brief: Brief
+    leading_judgment: MemoryRemark | None
+    """None: the sentence is a warning or a doubt, which isn't shortened."""
+    outcome_lines: list[str]
 
 
 @describe_sent.register
@@ -115,17 +135,13 @@ def _without_shortage(problems: Iterable[Problem]) -> list[Problem]:
 
 def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> Brief:
     """Return the answer with one quiet line, and the rest behind a link. `news` is told before a good reason."""
-    judgments = _judgments(outlook)
-    brief = _with_all_remarks(outlook, judgments, warnings)
-    lines = [brief.outcome]
-    for judgment in judgments.values():
-        if not isinstance(judgment, MemoryRemark):
-            continue
-        if brief.sentence == judgment.text:
-            lines = [*judgment.lines[1:], *lines]
-            brief = replace(brief, sentence=judgment.lines[0])
-        elif brief.outcome == as_sentence(judgment.text):
-            lines[-1:] = map(as_sentence, judgment.lines)
+    answer = _with_all_remarks(outlook, warnings)
+    brief = answer.brief
+    lines = answer.outcome_lines
+    if answer.leading_judgment is not None:
+        headline, *reasons = answer.leading_judgment.lines
+        brief = replace(brief, sentence=headline)
+        lines = [*reasons, *lines]
     if brief.rating.is_trouble:
         # Its reason or its cure stays in sight.
         _, cure = replace(brief, outcome="").headline_and_quiet_line
@@ -134,26 +150,31 @@ def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> 
         return with_explanations(brief, [*lines, *_notes(outlook, brief.rating), _slow_balloon_note(outlook)])
     if brief.rating is Rating.GOOD and (note := _new_maximum_above_node(outlook)):
         node = outlook.cluster.nodes[outlook.shown_vm.owner]
-        lines = [tr("Its maximum exceeds {node}'s memory.", node=node.name), note, *lines]
-        brief = replace(brief, remarks=tuple(remark for remark in brief.remarks if remark.text != note))
+        lines = [tr("Its maximum exceeds {node}'s memory.", node=node.name), note.text, *lines]
+        brief = replace(brief, remarks=tuple(remark for remark in brief.remarks if remark != note))
     lines = list(filter(None, (news, *lines, *_notes(outlook, brief.rating))))
     quiet_line = lines.pop(0) if lines else ""
     return with_explanations(replace(brief, outcome=quiet_line), [*lines, _slow_balloon_note(outlook)])
 
 
-def _new_maximum_above_node(outlook: MemoryOutlook) -> str:
+def _new_maximum_above_node(outlook: MemoryOutlook) -> Remark | None:
     """Return the note on such a maximum if it was just entered. One that the VM has already is no news."""
     vm = outlook.shown_vm
     drafted = outlook.as_drafted(vm)
     if drafted.memory.settings.most_bytes == vm.memory.settings.most_bytes:
-        return ""
-    return next((str(note) for note in maximum_notes(outlook.cluster, drafted, drafted.memory.settings)), "")
+        return None
+    return next(iter(_notes_on_maximum(outlook)), None)
+
+
+def _notes_on_maximum(outlook: MemoryOutlook) -> list[Remark]:
+    vm = outlook.as_drafted(outlook.shown_vm)
+    notes = list(maximum_notes(outlook.cluster, vm, vm.memory.settings))
+    return list(remarks_of(notes, Assessment()))
 
 
 def _led_by_restart(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
     """The interruption is certain, so it comes before any warning. Only a change that fails is worse."""
-    judgments = _judgments(outlook)
-    brief = _with_all_remarks(outlook, judgments, warnings)
+    brief = _with_all_remarks(outlook, warnings).brief
     headline, effect = _restart_lines(outlook)
     if _restart_fails(outlook):
         return replace(brief, outcome=f"{as_sentence(headline)} {effect}".strip())
@@ -189,8 +210,9 @@ def _judgments(outlook: MemoryOutlook) -> dict[VmId, Remark]:
     return {vm.id: _judgment_on(outlook, vm) for vm in outlook.judged_vms}
 
 
-def _with_all_remarks(outlook: MemoryOutlook, judgments: dict[VmId, Remark], warnings: list[Remark]) -> Brief:
+def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAnswer:
     """Return whether the VMs get what they need, together with the warnings of their checks."""
+    judgments = _judgments(outlook)
     lead = judgments[outlook.shown_vm.id]
     reasons = [judgment for judgment in judgments.values() if judgment.rating.is_trouble]
     reasons += map(describe_shortage, _find_shortages(outlook))
@@ -204,13 +226,22 @@ def _with_all_remarks(outlook: MemoryOutlook, judgments: dict[VmId, Remark], war
         reasons += remarks_of(blockers(preview.refusals), preview.consequences)
         details.append(rests_on(preview.consequences))
     reasons += _doubts(outlook)
-    shown_vm = outlook.as_drafted(outlook.shown_vm)
-    reasons += remarks_of(list(maximum_notes(outlook.cluster, shown_vm, shown_vm.memory.settings)), Assessment())
+    reasons += _notes_on_maximum(outlook)
     figures = tuple(large_figures(outlook))
     brief = extended(Brief(lead.text, lead.rating, code=lead.code, figures=figures), reasons, details)
     if brief.code == DEMAND_ABOVE_LIMIT and (shortage := next(_find_shortages(outlook), None)):
-        return replace(brief, figures=shortage_figures(shortage))
-    return brief
+        brief = replace(brief, figures=shortage_figures(shortage))
+    leader = find_worse_reason(lead.rating, reasons) or lead
+    is_judgment = any(leader is judgment for judgment in judgments.values())
+    leading_judgment = leader if is_judgment and isinstance(leader, MemoryRemark) else None
+    return _FullAnswer(brief, leading_judgment, _list_outcome_lines(brief, lead, leader))
+
+
+def _list_outcome_lines(brief: Brief, lead: Remark, leader: Remark) -> list[str]:
+    """An outcome is the judgment on the VM in view, which has made way for a worse reason."""
+    if brief.outcome and isinstance(lead, MemoryRemark) and not is_made_conditional(lead.rating, leader):
+        return [as_sentence(line) for line in lead.lines]
+    return [brief.outcome]
 
 
 def _find_shortages(outlook: MemoryOutlook) -> Iterator[MemoryShortage]:
