@@ -1,25 +1,29 @@
 """The entry that declares a kind of job. Each stands beside its command, in the `JOB_KINDS` of a feature.
 
-Menus, Tasks and the status line read the entries long before any job is needed, so an entry imports its job and its
-dialog inside two small functions. The shell collects the entries, and hands them to each lab's `OpenJobs`.
+Menus, Tasks and the status line read the entries long before any job is needed, so an entry imports its job, its
+dialog and its words inside small functions. The shell collects the entries, and hands them to each lab's `OpenJobs`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar
 
 import msgspec
 
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 
 if TYPE_CHECKING:
+    from hvgui.cluster.results.brief import Brief
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.commands.lazy_dialogs import Steps
     from hvgui.gui.jobs.job import Job
+    from hvgui.gui.model.cluster_view import ClusterView
 
 J = TypeVar("J", bound="Job[Any]")
+SentWords: TypeAlias = Callable[[J, "ClusterView | None"], "Brief"]
+"""Returns a sent job's own words, without the color of its harm."""
 
 
 class Pages(Enum):
@@ -47,10 +51,14 @@ class OperationKind(msgspec.Struct, frozen=True):
 class JobKind(msgspec.Struct, Generic[J], frozen=True):
     """What the window knows of a kind of job without importing it."""
 
+    class_name: str
+    """The name of the job's class, by which a job finds its entry without importing the other jobs."""
     load_job: Callable[[], type[J]]
-    """Returns the job's class. It also imports the module that registers the job's words with `describe_sent`."""
+    """Returns the job's class."""
     build_dialog: Callable[[J, CommandContext], Steps]
     """Builds the dialog around a job that is running or has ended."""
+    load_words: Callable[[], SentWords[J]] | None = None
+    """Returns the function that words a sent job. None: it's a `RequestJob`, which has its own `answer`."""
     tasks: tuple[TaskKind, ...] = ()
     """The tasks that such a job can be made from. Each is shown on the page of its VM."""
     operations: tuple[OperationKind, ...] = ()
@@ -61,7 +69,7 @@ class JobKind(msgspec.Struct, Generic[J], frozen=True):
 
     def is_kind_of(self, job: Job[Any]) -> bool:
         """Return whether this entry declares a job."""
-        return type(job) is self.load_job()
+        return type(job).__name__ == self.class_name
 
 
 class JobKinds:
@@ -87,7 +95,7 @@ class JobKinds:
         return self._by_request.get(work.request)
 
     def of_job(self, job: Job[Any]) -> JobKind[Any]:
-        """Return the entry of a job. That imports the jobs of the entries before it."""
+        """Return the entry of a job."""
         for entry in self.entries:
             if entry.is_kind_of(job):
                 return entry

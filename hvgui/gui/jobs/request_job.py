@@ -28,10 +28,8 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.names import job_name
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.cancellations import cancellation_of
-from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.plain_text import without_mnemonic
@@ -267,11 +265,6 @@ class RequestJob(Job[Draft]):
             return step_of_task(title, part.work, part.done_share)
         state = _STEP_STATES.get(part.phase, StepState.STOPPED)
         return ListedStep(title, part.refusal, state=state, done_share=part.done_share)
-
-
-@describe_sent.register
-def _describe_request(job: RequestJob, _view: ClusterView | None) -> Brief:
-    return job.answer()
 
 
 def step_state_of(phase: JobPhase) -> StepState:

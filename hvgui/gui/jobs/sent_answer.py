@@ -1,35 +1,41 @@
 """The one answer of a job that was sent. Its dialog, the status line and its notification all show it.
 
-It's made without widgets. Each kind of job registers its own words with `describe_sent`, beside its other answers.
+It's made without widgets. The job's own words come from the function that its `JobKind` names.
 """
 
 from __future__ import annotations
 
-from functools import singledispatch
 from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm_answer import with_remaining_risks
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.open_jobs import job_kinds_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.rated_answer import rated_answer, remaining_risks
+from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.unknowns import with_result_first, with_unknowns
 
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
 
-@singledispatch
-def describe_sent(job: Job[Any], view: ClusterView | None) -> Brief:
+def _describe_sent(job: Job[Any], view: ClusterView | None) -> Brief:
     """Return a sent job's own words, without the color of its harm."""
-    raise NotImplementedError(type(job).__name__)
+    if isinstance(job, RequestJob):
+        return job.answer()
+    kind = job_kinds_of(job.bridge).of_job(job)
+    if kind.load_words is None:
+        raise LookupError(f"The JobKind of {kind.class_name} names no words")
+    describe = kind.load_words()
+    return describe(job, view)
 
 
 def sent_answer(job: Job[Any], view: ClusterView | None) -> Brief:
     """Return the answer of a job that is running or has ended."""
     if status := job.status():
         return status
-    brief = describe_sent(job, view)
+    brief = _describe_sent(job, view)
     if job.phase is not JobPhase.DONE or not job.backend.is_simulated:
         return rated_answer(job, brief)
     # Success in a lab rests on the same facts as its forecast. Only a real cluster settles them.

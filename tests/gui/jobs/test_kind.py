@@ -12,34 +12,41 @@ from hvgui.gui.details.page_jobs import _is_page_of_operation
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal
 from hvgui.gui.jobs.kind import JobKinds, Pages
 from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
+from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from tests.harness.window.played_lab import TASK, PlainJob
 
-_LOAD_EACH_JOB = """
+_LOAD_MENUS_AND_PANES = """
 import sys
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 import hvgui.gui.shell.panes.lab_panes
 
 assert "hvgui.gui.jobs.job" not in sys.modules
-
-from hvgui.gui.jobs.sent_answer import describe_sent
-
-for kind in JOB_KINDS.entries:
-    assert describe_sent.dispatch(kind.load_job()) is not describe_sent.dispatch(object), kind
 """
 
 
 @pytest.mark.thorough
-def test_menus_and_panes_import_no_job_and_each_job_is_loaded_with_its_words():
-    child = subprocess.run([sys.executable, "-c", _LOAD_EACH_JOB], capture_output=True, text=True, check=False)
+def test_menus_and_panes_import_no_job():
+    child = subprocess.run([sys.executable, "-c", _LOAD_MENUS_AND_PANES], capture_output=True, text=True, check=False)
     assert child.returncode == 0, child.stderr
+
+
+def test_each_entry_names_its_job_and_the_words_for_it():
+    for entry in JOB_KINDS.entries:
+        job_class = entry.load_job()
+        assert entry.class_name == job_class.__name__
+        if issubclass(job_class, RequestJob):
+            assert entry.load_words is None
+        else:
+            worded_class = entry.load_words().__annotations__["job"]
+            assert worded_class in [base.__name__ for base in job_class.__mro__]
 
 
 def test_no_job_and_no_work_is_declared_twice():
     entries = JOB_KINDS.entries
-    assert len({entry.load_job() for entry in entries}) == len(entries)
+    assert len({entry.class_name for entry in entries}) == len(entries)
     assert sum(len(entry.tasks) for entry in entries) == len(JOB_KINDS.by_task)
     assert sum(len(entry.operations) for entry in entries) == len(JOB_KINDS.operations)
 

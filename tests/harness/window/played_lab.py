@@ -30,7 +30,7 @@ class PlainJob(Job[Draft]):
         return None
 
 
-_PLAIN_KIND = JobKind(lambda: PlainJob, None, tasks=(TaskKind.LIVE_MIGRATION,))
+_PLAIN_KIND = JobKind("PlainJob", lambda: PlainJob, None, tasks=(TaskKind.LIVE_MIGRATION,))
 
 
 class PlayedLab:

@@ -8,7 +8,7 @@ from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps, calls
 from hvgui.gui.commands.request_commands import no_lab
-from hvgui.gui.jobs.kind import JobKind
+from hvgui.gui.jobs.kind import JobKind, SentWords
 from hvgui.gui.model.objects import Kind, Ref
 
 if TYPE_CHECKING:
@@ -46,10 +46,15 @@ COMMANDS = (
 
 
 def _load_balance_job() -> type[BalanceJob]:
-    from hvgui.gui.features.balancing.balance import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.balancing.balance.job import BalanceJob
 
     return BalanceJob
+
+
+def _load_balance_words() -> SentWords[BalanceJob]:
+    from hvgui.gui.features.balancing.balance.answer import balance_answer
+
+    return balance_answer
 
 
 def _build_balance_dialog(job: BalanceJob, context: CommandContext) -> Steps:
@@ -58,4 +63,4 @@ def _build_balance_dialog(job: BalanceJob, context: CommandContext) -> Steps:
     return dialog_of_job(job, context)
 
 
-JOB_KINDS = (JobKind(_load_balance_job, _build_balance_dialog),)
+JOB_KINDS = (JobKind("BalanceJob", _load_balance_job, _build_balance_dialog, _load_balance_words),)

@@ -18,7 +18,6 @@ from hvgui.gui.features.failures.modes import HEARTBEATS, RANDOM
 from hvgui.gui.features.failures.random_failures import band_text
 from hvgui.gui.jobs.figures import time_left
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.sources import with_guesses
@@ -47,8 +46,8 @@ def forecast_answer(job: FailureJob, caveat: str) -> Brief:
     return brief
 
 
-@describe_sent.register
-def _describe_sent_failure(job: FailureJob, _view: ClusterView | None) -> Brief:
+def describe_sent_failure(job: FailureJob, _view: ClusterView | None) -> Brief:
+    """Return how far the outage is, or how it has ended."""
     answer = job.outage_answer
     if answer is None or not answer.is_current():
         answer = job.outage_answer = OutageAnswer(job)

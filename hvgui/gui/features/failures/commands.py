@@ -10,7 +10,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.features.failures.repairs import RESTORABLE, repairs_for
-from hvgui.gui.jobs.kind import JobKind
+from hvgui.gui.jobs.kind import JobKind, SentWords
 from hvgui.gui.style.translate import tr
 from hvgui.requests.nodes.random_failures import StopChaos
 
@@ -94,10 +94,15 @@ COMMANDS = (
 
 
 def _load_failure_job() -> type[FailureJob]:
-    from hvgui.gui.features.failures import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.failures.job import FailureJob
 
     return FailureJob
+
+
+def _load_failure_words() -> SentWords[FailureJob]:
+    from hvgui.gui.features.failures.answer import describe_sent_failure
+
+    return describe_sent_failure
 
 
 def _build_failure_dialog(job: FailureJob, context: CommandContext) -> Steps:
@@ -106,4 +111,6 @@ def _build_failure_dialog(job: FailureJob, context: CommandContext) -> Steps:
     return dialog_of_job(job, context)
 
 
-JOB_KINDS = (JobKind(_load_failure_job, _build_failure_dialog, tasks=(TaskKind.FAILOVER,)),)
+JOB_KINDS = (
+    JobKind("FailureJob", _load_failure_job, _build_failure_dialog, _load_failure_words, tasks=(TaskKind.FAILOVER,)),
+)

@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vm
-from hvgui.gui.jobs.kind import JobKind
+from hvgui.gui.jobs.kind import JobKind, SentWords
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
@@ -122,10 +122,15 @@ COMMANDS = (
 
 
 def _load_migrate_job() -> type[MigrateJob]:
-    from hvgui.gui.features.migration.migrate import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.migration.migrate.job import MigrateJob
 
     return MigrateJob
+
+
+def _load_migrate_words() -> SentWords[MigrateJob]:
+    from hvgui.gui.features.migration.migrate.answer import describe_sent_migration
+
+    return describe_sent_migration
 
 
 def _build_migrate_dialog(job: MigrateJob, context: CommandContext) -> Steps:
@@ -148,9 +153,11 @@ def _build_compatibility_dialog(job: CompatibilityJob, context: CommandContext) 
 
 JOB_KINDS = (
     JobKind(
+        "MigrateJob",
         _load_migrate_job,
         _build_migrate_dialog,
+        _load_migrate_words,
         tasks=(TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE),
     ),
-    JobKind(_load_compatibility_job, _build_compatibility_dialog),
+    JobKind("CompatibilityJob", _load_compatibility_job, _build_compatibility_dialog),
 )

@@ -15,7 +15,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import DialogOpener, OpenMode, Steps, calls, import_named, open_in_steps, opens
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
-from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages, SentWords
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.scheduling.stepwise_import import importing_in_parts
 from hvgui.gui.style.translate import tr
@@ -327,10 +327,15 @@ MAINTENANCE_COMMANDS = (
 
 
 def _load_drain_job() -> type[DrainJob]:
-    from hvgui.gui.features.nodes.drain import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.nodes.drain.job import DrainJob
 
     return DrainJob
+
+
+def _load_drain_words() -> SentWords[DrainJob]:
+    from hvgui.gui.features.nodes.drain.answer import describe_sent_drain
+
+    return describe_sent_drain
 
 
 def _build_drain_dialog(job: DrainJob, context: CommandContext) -> Steps:
@@ -340,17 +345,21 @@ def _build_drain_dialog(job: DrainJob, context: CommandContext) -> Steps:
 
 
 def _load_failback_job() -> type[FailbackJob]:
-    from hvgui.gui.features.nodes.drain import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.nodes.drain.job import FailbackJob
 
     return FailbackJob
 
 
 def _load_maintenance_job() -> type[MaintenanceJob]:
-    from hvgui.gui.features.nodes.maintenance import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 
     return MaintenanceJob
+
+
+def _load_maintenance_words() -> SentWords[MaintenanceJob]:
+    from hvgui.gui.features.nodes.maintenance.answer import describe_sent_maintenance
+
+    return describe_sent_maintenance
 
 
 def _build_maintenance_dialog(job: MaintenanceJob, context: CommandContext) -> Steps:
@@ -385,8 +394,10 @@ def _build_shutdown_dialog(job: ShutdownJob, context: CommandContext) -> Steps:
 
 JOB_KINDS = (
     JobKind(
+        "DrainJob",
         _load_drain_job,
         _build_drain_dialog,
+        _load_drain_words,
         operations=(
             OperationKind("drain-node", "Drain", Pages.NODE),
             OperationKind("stop-cluster-service", "Stop Cluster Service", Pages.NODE),
@@ -396,14 +407,18 @@ JOB_KINDS = (
         is_drain=True,
     ),
     JobKind(
+        "FailbackJob",
         _load_failback_job,
         _build_drain_dialog,
+        _load_drain_words,
         operations=(OperationKind("resume-node", "Fail roles back", Pages.NODE),),
         has_incident=True,
     ),
     JobKind(
+        "MaintenanceJob",
         _load_maintenance_job,
         _build_maintenance_dialog,
+        _load_maintenance_words,
         operations=(
             OperationKind("patch-nodes", "Rolling maintenance", Pages.NODES_OF_PLAN),
             OperationKind("upgrade-nodes", "Rolling upgrade", Pages.NODES_OF_PLAN),
@@ -411,11 +426,13 @@ JOB_KINDS = (
         has_incident=True,
     ),
     JobKind(
+        "AddNodeJob",
         _load_add_node_job,
         _build_add_node_dialog,
         operations=(OperationKind("add-node", "Add Node", Pages.NODE),),
     ),
     JobKind(
+        "ShutdownJob",
         _load_shutdown_job,
         _build_shutdown_dialog,
         operations=(OperationKind("shut-down-cluster", "Shut Down Cluster", Pages.ALL_NODES),),

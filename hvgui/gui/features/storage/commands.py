@@ -205,6 +205,7 @@ def _build_extend_dialog(job: ExtendJob, context: CommandContext) -> Steps:
 
 JOB_KINDS = (
     JobKind(
+        "ExtendJob",
         _load_extend_job,
         _build_extend_dialog,
         operations=(

@@ -12,7 +12,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, calls, open_in_steps, opens, the_vm
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import first_refusal, not_one_vm
-from hvgui.gui.jobs.kind import JobKind
+from hvgui.gui.jobs.kind import JobKind, SentWords
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
@@ -216,10 +216,15 @@ CONNECT_COMMANDS = (
 
 def load_memory_job() -> type[MemoryJob]:
     """Return the class of the job on memory, which is also made from changes that have no task."""
-    from hvgui.gui.features.vms.memory import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.vms.memory.job import MemoryJob
 
     return MemoryJob
+
+
+def _load_memory_words() -> SentWords[MemoryJob]:
+    from hvgui.gui.features.vms.memory.answer import answer_of
+
+    return answer_of
 
 
 def _build_memory_dialog(job: MemoryJob, context: CommandContext) -> Steps:
@@ -228,4 +233,6 @@ def _build_memory_dialog(job: MemoryJob, context: CommandContext) -> Steps:
     return dialog_of_job(job, context)
 
 
-JOB_KINDS = (JobKind(load_memory_job, _build_memory_dialog, tasks=(TaskKind.MEMORY_RESTART,)),)
+JOB_KINDS = (
+    JobKind("MemoryJob", load_memory_job, _build_memory_dialog, _load_memory_words, tasks=(TaskKind.MEMORY_RESTART,)),
+)

@@ -20,7 +20,8 @@ from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.sent_answer import describe_sent
+from hvgui.gui.jobs.kind import JobKind, JobKinds
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.theme import colors
@@ -52,13 +53,17 @@ class LoadJob(Job[Draft]):
         return PreviewQuestion(self.draft.requests, (self.metric,))
 
 
-@describe_sent.register(LoadJob)
 def _describe_load(_job, _view):
     return Brief("The load has changed.", Rating.GOOD)
 
 
+_LOAD_KIND = JobKind("LoadJob", lambda: LoadJob, None, lambda: _describe_load)
+
+
 class LoadDialog(JobDialog[LoadJob]):
     def __init__(self, context):
+        open_jobs = open_jobs_of(context.bridge)
+        open_jobs.kinds = JobKinds(*open_jobs.kinds.entries, _LOAD_KIND)
         self.vm = vm = next(vm for vm in context.cluster.vms.values() if vm.is_running)
         self.level = number("level", "Load", 90, (0, 100))
         self.section = Section("More options", "more", (check_box("seldom", "Seldom needed", False),))

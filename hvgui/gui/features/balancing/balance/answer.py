@@ -18,7 +18,6 @@ from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import dismissed_text, move_text, share_text, waiting_text
 from hvgui.gui.model.labels.remarks import remarks_of
@@ -32,7 +31,6 @@ from hvgui.requests.core.problems import blockers, vm_names
 _MAX_PROBLEMS = 50
 
 
-@describe_sent.register
 def balance_answer(job: BalanceJob, _view: ClusterView | None = None) -> Brief:
     """Return the answer for the job's phase."""
     moves = moves_of(job)

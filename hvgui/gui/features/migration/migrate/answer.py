@@ -34,7 +34,6 @@ from hvgui.gui.jobs.figures import speed, time_left
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.rated_answer import remaining_risks
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import silence_text
 from hvgui.gui.model.job_clock import job_clock_of
@@ -58,8 +57,8 @@ def draft_answer(job: MigrateJob, steps: Sequence[ListedStep]) -> Brief:
     return extended(_before(job), details=details_of(job, steps))
 
 
-@describe_sent.register
-def _describe_sent_migration(job: MigrateJob, _view: ClusterView | None) -> Brief:
+def describe_sent_migration(job: MigrateJob, _view: ClusterView | None) -> Brief:
+    """Return how far the migrations are, or how they have ended."""
     if job.has_measurements:
         return _as_measured(job)
     brief = _of_several_sent(job) if job.is_for_several else _of_one_sent(job)

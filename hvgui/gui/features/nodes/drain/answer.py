@@ -35,7 +35,6 @@ from hvgui.gui.features.nodes.drain.form import names_of_nodes
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal, vms_concerned
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import compared_with_forecast, silence_text
 from hvgui.gui.model.labels.figures import is_move_assumed
@@ -162,8 +161,8 @@ def _doubts(job: DrainJob) -> list[Remark]:
 # After it is sent
 
 
-@describe_sent.register
-def _describe_sent_drain(job: DrainJob, view: ClusterView | None) -> Brief:
+def describe_sent_drain(job: DrainJob, view: ClusterView | None) -> Brief:
+    """Return how far a drain or a failback is, or how it has ended."""
     moves = job.moves()
     describe = _during if job.phase.is_active else _after
     brief = with_moves(extended(describe(job, moves), job.parts.refusals), moves, job)

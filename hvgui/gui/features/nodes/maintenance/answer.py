@@ -36,7 +36,6 @@ from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 from hvgui.gui.features.nodes.maintenance.node_progress import turns_detail
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.nodes import half_done_nodes, what_was_interrupted
 from hvgui.gui.model.labels.pool_states import repair_text
@@ -171,8 +170,7 @@ def _figures(forecast: MaintenanceForecast, harm: Harm) -> tuple[Figure, ...]:
     )
 
 
-@describe_sent.register
-def _describe_sent_maintenance(job: MaintenanceJob, view: ClusterView | None) -> Brief:
+def describe_sent_maintenance(job: MaintenanceJob, view: ClusterView | None) -> Brief:
     """Return how far the maintenance is or how it has ended, against its forecast if there is one."""
     forecast = job.draft.forecast
     if job.is_in_cluster:

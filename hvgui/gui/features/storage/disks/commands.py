@@ -11,7 +11,7 @@ from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vm
 from hvgui.gui.commands.request_commands import first_refusal
-from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages, SentWords
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem, held_by
@@ -135,10 +135,15 @@ DISK_COMMANDS = (
 
 
 def _load_add_disk_job() -> type[AddDiskJob]:
-    from hvgui.gui.features.storage.disks.add_disk import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 
     return AddDiskJob
+
+
+def _load_add_disk_words() -> SentWords[AddDiskJob]:
+    from hvgui.gui.features.storage.disks.add_disk.answer import answer_of
+
+    return answer_of
 
 
 def _build_add_disk_dialog(job: AddDiskJob, context: CommandContext) -> Steps:
@@ -160,8 +165,11 @@ def _build_expand_disk_dialog(job: ExpandDiskJob, context: CommandContext) -> St
 
 
 JOB_KINDS = (
-    JobKind(_load_add_disk_job, _build_add_disk_dialog, tasks=(TaskKind.ADD_DISKS,)),
     JobKind(
+        "AddDiskJob", _load_add_disk_job, _build_add_disk_dialog, _load_add_disk_words, tasks=(TaskKind.ADD_DISKS,)
+    ),
+    JobKind(
+        "ExpandDiskJob",
         _load_expand_disk_job,
         _build_expand_disk_dialog,
         tasks=(TaskKind.EXPAND_DISK,),

@@ -43,4 +43,6 @@ def _build_move_storage_dialog(job: MoveStorageJob, context: CommandContext) -> 
     return dialog_of_job(job, context)
 
 
-JOB_KINDS = (JobKind(_load_move_storage_job, _build_move_storage_dialog, tasks=(TaskKind.STORAGE_MIGRATION,)),)
+JOB_KINDS = (
+    JobKind("MoveStorageJob", _load_move_storage_job, _build_move_storage_dialog, tasks=(TaskKind.STORAGE_MIGRATION,)),
+)

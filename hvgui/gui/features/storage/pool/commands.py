@@ -119,6 +119,7 @@ def _build_drives_dialog(job: DrivesJob, context: CommandContext) -> Steps:
 
 JOB_KINDS = (
     JobKind(
+        "DrivesJob",
         _load_drives_job,
         _build_drives_dialog,
         operations=(

@@ -115,12 +115,14 @@ def _load_delete_job() -> type[DeleteCheckpointJob]:
 
 JOB_KINDS = (
     JobKind(
+        "TakeCheckpointJob",
         _load_take_job,
         _build_checkpoint_dialog,
         tasks=(TaskKind.SNAPSHOT,),
         operations=(OperationKind("take-snapshot", "Take snapshot", Pages.VM),),
     ),
     JobKind(
+        "ApplyCheckpointJob",
         _load_apply_job,
         _build_checkpoint_dialog,
         tasks=(TaskKind.APPLY_SNAPSHOT,),
@@ -130,6 +132,7 @@ JOB_KINDS = (
         ),
     ),
     JobKind(
+        "DeleteCheckpointJob",
         _load_delete_job,
         _build_checkpoint_dialog,
         tasks=(TaskKind.MERGE,),

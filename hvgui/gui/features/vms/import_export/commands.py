@@ -12,7 +12,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vms
-from hvgui.gui.jobs.kind import JobKind
+from hvgui.gui.jobs.kind import JobKind, SentWords
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem
@@ -129,10 +129,15 @@ COMMANDS = (
 
 
 def _load_import_vm_job() -> type[ImportJob]:
-    from hvgui.gui.features.vms.import_vm import answer  # noqa: F401  registers the job's words
     from hvgui.gui.features.vms.import_vm.job import ImportJob
 
     return ImportJob
+
+
+def _load_import_vm_words() -> SentWords[ImportJob]:
+    from hvgui.gui.features.vms.import_vm.answer import answer_of
+
+    return answer_of
 
 
 def _build_import_vm_dialog(job: ImportJob, context: CommandContext) -> Steps:
@@ -166,7 +171,13 @@ def _build_new_vm_dialog(job: NewVmJob, context: CommandContext) -> Steps:
 
 
 JOB_KINDS = (
-    JobKind(_load_import_vm_job, _build_import_vm_dialog, tasks=(TaskKind.IMPORT, TaskKind.CLONE)),
-    JobKind(_load_export_job, _build_export_dialog),
-    JobKind(_load_new_vm_job, _build_new_vm_dialog, tasks=(TaskKind.CREATE,)),
+    JobKind(
+        "ImportJob",
+        _load_import_vm_job,
+        _build_import_vm_dialog,
+        _load_import_vm_words,
+        tasks=(TaskKind.IMPORT, TaskKind.CLONE),
+    ),
+    JobKind("ExportJob", _load_export_job, _build_export_dialog),
+    JobKind("NewVmJob", _load_new_vm_job, _build_new_vm_dialog, tasks=(TaskKind.CREATE,)),
 )

@@ -35,7 +35,6 @@ from hvgui.gui.jobs.answers import with_reasons
 from hvgui.gui.jobs.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.jobs.storage_contention import is_load_known
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import running_job_text, silence_text
@@ -50,7 +49,6 @@ from hvgui.requests.vms.import_and_clone import CloneVm, memory_warnings
 _MAX_FIGURES = 3
 
 
-@describe_sent.register
 def answer_of(job: ImportJob, _view: ClusterView | None = None) -> Brief:
     """Return the answer for the job's phase."""
     if job.phase is JobPhase.DRAFTING:

@@ -45,7 +45,6 @@ from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, Memo
 from hvgui.gui.jobs.answers import end_text, with_explanations
 from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.model.labels.remarks import remarks_of
@@ -79,7 +78,6 @@ class _FullAnswer(NamedTuple):
     outcome_lines: list[str]
 
 
-@describe_sent.register
 def answer_of(job: MemoryJob, _view: ClusterView | None = None) -> Brief:
     """Return the answer for the job's phase."""
     if job.phase is JobPhase.DRAFTING:

@@ -34,7 +34,6 @@ from hvgui.gui.jobs.answers import (
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures, whole_time
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
-from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.jobs.storage_contention import is_load_known
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text, silence_text
@@ -42,7 +41,6 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.volume_choice import volume_option
 
 
-@describe_sent.register
 def answer_of(job: AddDiskJob, view: ClusterView | None) -> Brief:
     """Return the answer for the job's phase."""
     if job.written is not None and job.phase.is_active:
