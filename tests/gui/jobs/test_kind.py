@@ -33,6 +33,7 @@ def test_menus_and_panes_import_no_job():
     assert child.returncode == 0, child.stderr
 
 
+@pytest.mark.thorough
 def test_each_entry_names_its_job_and_the_words_for_it():
     for entry in JOB_KINDS.entries:
         job_class = entry.load_job()

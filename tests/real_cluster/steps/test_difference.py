@@ -9,18 +9,21 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.records.vm_settings import DvdImage, MemorySettings
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.vms.new_checkpoint import with_new_checkpoint
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.recording.step_records import RealStepKind
 from hvgui.real_cluster.steps.allowed import shut_down_and_change
 from hvgui.real_cluster.steps.difference.changes import RehearsedStep, find_differences
+from hvgui.real_cluster.steps.difference.duration import StepDuration
 from hvgui.real_cluster.steps.difference.vm_values import ChangeSubject as Subject
 from hvgui.real_cluster.steps.stale_forecasts import is_no_worse
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
+from tests.harness.engine.storage_labs import busy_guest, storage_record
 from tests.harness.inventories.one_host import host_record
 from tests.harness.real_cluster.host_with_checkpoints import make_host, propose
 from tests.harness.real_cluster.scripted_cluster import small_record
@@ -74,6 +77,39 @@ def test_every_field_of_a_vm_has_a_row_or_a_reason_for_none():
         if not difference.changes:
             without_row.add(path)
     assert without_row == FIELDS_WITHOUT_ROW
+
+
+def _with_vm(cluster, vm):
+    changed = cluster.fork()
+    changed.put(vm)
+    return changed
+
+
+def test_file_of_the_same_name_in_another_folder_is_another_disk():
+    vm = busy_guest(0)
+    (old,) = vm.disks
+    new = replace(old, path=old.path.replace("VM00", "Elsewhere"))
+    before = Cluster(storage_record(vm))
+    after = _with_vm(before, replace(vm, disks=(new,)))
+    (difference,) = find_differences([RehearsedStep(RealStepKind.MEMORY, vm.id, before, after)])
+    (change,) = difference.changes
+    assert change.subject is Subject.DISK
+    assert change.now.startswith(old.path)
+    assert change.afterward.startswith(new.path)
+
+
+def test_downtime_includes_the_steps_of_other_vms_while_the_vm_is_off():
+    vm = busy_guest(0)
+    running = Cluster(storage_record(vm, busy_guest(1)))
+    off = _with_vm(running, replace(vm, state=VmState.OFF, assigned_bytes=0))
+    steps = [
+        RehearsedStep(RealStepKind.SHUT_DOWN, 0, running, off, StepDuration(60)),
+        RehearsedStep(RealStepKind.MEMORY, 1, off, off, StepDuration(600)),
+        RehearsedStep(RealStepKind.START, 0, off, running, StepDuration(60)),
+    ]
+    difference, _ = find_differences(steps)
+    (downtime,) = (change for change in difference.changes if change.subject is Subject.DOWNTIME)
+    assert "12 min" in downtime.afterward
 
 
 def _ratings(changes):
