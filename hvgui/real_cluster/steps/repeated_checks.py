@@ -20,8 +20,8 @@ from hvgui.requests.checks.route_warnings import BAD_ROUTE
 from hvgui.requests.checks.vm_feature_warnings import MAY_NOT_RESUME
 from hvgui.requests.core.problems import BLIND_SPOT, Problem, Severity, leaves_answer_gray
 from hvgui.requests.core.request import Request
-from hvgui.requests.findings.request_warnings import warnings_on
-from hvgui.requests.findings.vm_files import damaged_chain
+from hvgui.requests.findings.request_warnings import endangering, finding_behind, warnings_of, warnings_on
+from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, TurnOffVm
 
 _LEFTOVERS = frozenset({"name-taken", "id-taken", "file-exists", "folder-in-use", "place-taken"})
@@ -51,7 +51,8 @@ def repeat_checks(request: Request, cluster: Cluster) -> tuple[RecheckState, tup
         return RecheckState.SKIPPED, ()
     of_next_start = _find_warnings_of_next_start(request, cluster)
     problems = [problem for problem in problems if problem not in of_next_start]
-    problems += (danger for danger in _find_dangers_to_data(request, cluster) if danger not in problems)
+    dangers = _find_dangers_to_data(request, cluster)
+    problems += (danger for danger in dangers if danger not in problems)
     state = RecheckState.UNREAD if any(map(leaves_answer_gray, problems)) else RecheckState.COMPLETE
     found = []
     for problem in sorted(problems, key=lambda problem: problem.severity is not Severity.BLOCKER):
@@ -62,7 +63,9 @@ def repeat_checks(request: Request, cluster: Cluster) -> tuple[RecheckState, tup
         if not is_refusal and _CAN_FAIL_A_STEP.isdisjoint(codes):
             continue
         remedy = problem.remedy if _WITH_SAFE_REMEDY.intersection(codes) else ""
-        codes += tuple(_find_absences(cluster, problem))
+        if problem.cause == "chain-broken":
+            finding = dangers.get(problem) or finding_behind(request, cluster, problem)
+            codes += tuple(_find_absences(cluster, finding))
         found.append(FoundProblem(codes, problem.message, remedy, is_decisive=is_refusal))
     return state, tuple(found)
 
@@ -76,26 +79,25 @@ def _find_warnings_of_next_start(request: Request, cluster: Cluster) -> set[Prob
     return set(warnings_on(cluster, effects)).difference(warnings_on(cluster, of_stop))
 
 
-def _find_dangers_to_data(request: Request, cluster: Cluster) -> list[Problem]:
+def _find_dangers_to_data(request: Request, cluster: Cluster) -> dict[Problem, HealthFinding]:
     """A refused request gets no findings, but these decide which advice is safe."""
     vm = kind_for(request).vm_of(request, cluster)
     if vm is None:
-        return []
-    warnings = warnings_on(cluster, [Effect(RequestAction.START, [vm], [vm.owner])])
-    return [warning for warning in warnings if warning.cause in ENDANGERS_DATA]
+        return {}
+    warnings = warnings_of(endangering(cluster, [Effect(RequestAction.START, [vm], [vm.owner])]))
+    return {problem: findings[0] for problem, findings in warnings if problem.cause in ENDANGERS_DATA}
 
 
-def _find_absences(cluster: Cluster, problem: Problem) -> Iterator[str]:
-    """Yield codes for what the warning on a chain shows to be missing. A file that is damaged confirms no absence."""
-    if problem.cause != "chain-broken":
+def _find_absences(cluster: Cluster, broken_chain: HealthFinding | None) -> Iterator[str]:
+    """Yield codes for what the finding on a chain shows to be missing. A file that is damaged confirms no absence."""
+    if broken_chain is None:
         return
-    for vm in cluster.vms.values():
-        finding = damaged_chain(vm, is_for_warning=True)
-        if finding is not None and problem.message.startswith(finding.sentence):
-            if any(file.exists is False for file in vm.protection.unopened_files):
-                yield "missing-disk"
-            if _lacks_parent(vm):
-                yield "missing-parent"
+    for vm_id in broken_chain.vms:
+        vm = cluster.vms[vm_id]
+        if any(file.exists is False for file in vm.protection.unopened_files):
+            yield "missing-disk"
+        if _lacks_parent(vm):
+            yield "missing-parent"
 
 
 def _lacks_parent(vm: VirtualMachine) -> bool:
