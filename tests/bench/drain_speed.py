@@ -16,7 +16,7 @@ from functools import partial
 
 from PySide6.QtCore import QCoreApplication, QEvent
 
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.moves.dialog import MovesDialog
 from hvgui.gui.shell.menus.all_commands import BY_ID

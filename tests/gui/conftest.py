@@ -11,7 +11,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model import cluster_view, health
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView

@@ -11,7 +11,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.cluster.values.units import NANOSECONDS, parse_bytes, parse_duration
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.simulation.named_requests import requests_named
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import cluster_of

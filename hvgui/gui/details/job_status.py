@@ -14,8 +14,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.status import CANCEL_JOB, SHOW_JOB, Status, StatusAction, joined, skip_action, time_until
 from hvgui.gui.details.status_line_jobs import line_jobs_of
+from hvgui.gui.jobs.listing.running import progress_of
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.running import progress_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, time_left_text
 from hvgui.gui.model.migration import bar_share, steps_of

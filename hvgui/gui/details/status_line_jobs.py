@@ -13,7 +13,7 @@ from shiboken6 import isValid
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.commands import load_memory_job
-from hvgui.gui.jobs.open_jobs import Owner, open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import Owner, open_jobs_of
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.brief import Brief
@@ -76,7 +76,7 @@ class StatusLineJobs(QObject):
 
     def read_answer(self, job: Job[Any], view: ClusterView) -> Brief:
         """Return a job's answer."""
-        from hvgui.gui.jobs.sent_answer import sent_answer  # noqa: PLC0415  the first paint doesn't wait for it
+        from hvgui.gui.jobs.answers.sent_answer import sent_answer  # noqa: PLC0415  the first paint doesn't wait for it
 
         self.note_read(job)
         if job not in self._followed or not job.phase.is_active:

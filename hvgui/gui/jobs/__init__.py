@@ -4,8 +4,8 @@
                         |   drafting > sent > running > done | failed | canceled | unknown
                         +-- Backend: a lab, or a real cluster
 
-A sent job has one answer (`sent_answer.py`), which the status line shows too. A feature declares each kind of job once
-(`kind.py`), and `open_jobs.py` lists the jobs of a lab.
+A feature declares each kind of job once (`kind.py`). The folders have what a job says (`answers`), where it runs
+(`backends`), its `dialogs` and `graphs`, Copy result (`copying`), and the jobs of a lab (`listing`).
 
 Read `phase.py`, `draft.py` and `job.py` first. Most kinds of job are a `RequestJob` with a `JobForm` and a picture, in
 a `RequestDialog`. A larger one has a folder in `features` with `form`, `job`, `answer`, `graphs` and `dialog`.

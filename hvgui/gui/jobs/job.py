@@ -1,16 +1,16 @@
 """A job from its draft to its result. It has no widgets, and goes on when its dialog is closed.
 
-===========  ===============  ===========================================================
-Attribute    File             What it keeps
-===========  ===============  ===========================================================
-`draft`      draft.py         what the form asks for
-`forecast`   job_forecast.py  how that will go (in `gui/model`)
-`backend`    backend.py       the requests on their way to a lab, or to a real cluster
-`parts`      part.py          what has become of each request
-`times`      times.py         when it began and ended
-`readings`   readings.py      the lines of its graphs
-`sent_harm`  sent_harm.py     what it does to VMs, once it's sent
-===========  ===============  ===========================================================
+===========  ====================  ========================================================
+Attribute    File                  What it keeps
+===========  ====================  ========================================================
+`draft`      draft.py              what the form asks for
+`forecast`   job_forecast.py       how that will go (in `gui/model`)
+`backend`    backends/backend.py   the requests on their way to a lab, or to a real cluster
+`parts`      part.py               what has become of each request
+`times`      times.py              when it began and ended
+`readings`   graphs/readings.py    the lines of its graphs
+`sent_harm`  answers/sent_harm.py  what it does to VMs, once it's sent
+===========  ====================  ========================================================
 """
 
 from __future__ import annotations
@@ -29,15 +29,15 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, vms_sharing_room
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
-from hvgui.gui.jobs.backend import Backend, OnRealCluster
+from hvgui.gui.jobs.answers.sent_harm import SentHarm
+from hvgui.gui.jobs.backends.backend import Backend, OnRealCluster
+from hvgui.gui.jobs.backends.lab_backend import LabBackend
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.lab_backend import LabBackend
+from hvgui.gui.jobs.graphs.readings import JobReadings
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.jobs.next_step import NextStep
-from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.jobs.part import JobPart, JobParts, part_of_request, part_of_work
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
-from hvgui.gui.jobs.readings import JobReadings
-from hvgui.gui.jobs.sent_harm import SentHarm
 from hvgui.gui.jobs.times import JobTimes
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal
 from hvgui.gui.model.cancellations import cancellation_of
@@ -124,7 +124,7 @@ class Job(QObject, Generic[D]):
     def _new_backend(self) -> Backend:
         if self.bridge.following is None:
             return self.lab_backend_class(self)
-        from hvgui.gui.jobs.real_backend import RealBackend  # noqa: PLC0415  a lab doesn't need it
+        from hvgui.gui.jobs.backends.real_backend import RealBackend  # noqa: PLC0415  a lab doesn't need it
 
         return RealBackend(self)
 

@@ -12,7 +12,8 @@ from hvgui.cluster.results.harm_answer import remarks_on_job
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.answers import (
+from hvgui.gui.jobs.answers.figures import speed_figures, time_figures
+from hvgui.gui.jobs.answers.sentences import (
     end_text,
     forecast_seconds,
     problem_remarks,
@@ -21,14 +22,13 @@ from hvgui.gui.jobs.answers import (
     with_reasons,
     without_duration,
 )
-from hvgui.gui.jobs.backend import OnRealCluster
+from hvgui.gui.jobs.backends.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import speed_figures, time_figures
+from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.names import job_name
+from hvgui.gui.jobs.listing.names import job_name
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange

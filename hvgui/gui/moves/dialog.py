@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.objects import vm_ref

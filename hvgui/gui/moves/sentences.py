@@ -13,10 +13,10 @@ from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.harm_answer import clients_brief, few_names, longest_blackout_text, under_headline
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.gui.jobs.figures import time_left
+from hvgui.gui.jobs.answers.figures import time_left
+from hvgui.gui.jobs.answers.rated_answer import remaining_risks
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.rated_answer import remaining_risks
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.style.translate import counted, tr
 

@@ -10,10 +10,10 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, finish_assemblies, open_in_steps
 from hvgui.gui.features.vms.commands import load_memory_job
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lookup import latest_work_on
-from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
+from hvgui.gui.jobs.listing.lookup import latest_work_on
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.jobs.real_writing.job import WritingJob
 
 

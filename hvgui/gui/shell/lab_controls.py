@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import discard_assemblies
 from hvgui.gui.features.failures.random_failures import band_text
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.terms import clock_text, use_terms_for

@@ -269,8 +269,8 @@ class SuggestionBar(QFrame):
 
     def _open_sped_up(self, command: str, subject: Ref) -> None:
         """Run a command. If that drafts a job, the clock will hurry through its dull stretches."""
-        from hvgui.gui.jobs.open_jobs import open_jobs_of  # noqa: PLC0415  the first paint imports no jobs
-        from hvgui.gui.jobs.speed_up import JobSpeedUp  # noqa: PLC0415
+        from hvgui.gui.jobs.backends.speed_up import JobSpeedUp  # noqa: PLC0415
+        from hvgui.gui.jobs.listing.open_jobs import open_jobs_of  # noqa: PLC0415  the first paint imports no jobs
 
         open_jobs = open_jobs_of(self._context.required_bridge)
         earlier_jobs = open_jobs.kept()

@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, in_seconds, nanoseconds
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from pictures.png import write_png
 from pictures.scene import Scene

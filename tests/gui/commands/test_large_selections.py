@@ -33,7 +33,7 @@ from hvgui.gui.commands.availability import FEW, availability_of
 from hvgui.gui.features.migration.migrate import draft as migrate_draft
 from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling.slices import Slices

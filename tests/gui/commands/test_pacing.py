@@ -28,7 +28,7 @@ from hvgui.gui.features.overview import tab as overview_tab
 from hvgui.gui.features.vms.import_vm import plan as import_plan
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.jobs import dialog as job_dialog
+from hvgui.gui.jobs.dialogs import dialog as job_dialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref

@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import Operation, TaskKind
 from hvgui.gui.details.page_jobs import _is_page_of_operation
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal
 from hvgui.gui.jobs.kind import JobKinds, Pages
-from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.objects import Kind, Ref

@@ -6,7 +6,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.storage.volume.tab import VolumeTab
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.checks.disk_plan import NewDisk

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, drive_ref, node_ref, vm_ref
 from tests.harness.answers.harmed_labs import DRAINED, SUBJECT
 from tests.harness.window.job_forecasts import has_current_forecast

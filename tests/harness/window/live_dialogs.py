@@ -8,7 +8,7 @@ from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QMenu, QPushButton
 
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
-from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.graph_dialog import SIZE

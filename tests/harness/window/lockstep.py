@@ -25,7 +25,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.commands import lazy_dialogs
-from hvgui.gui.jobs import dialog as job_dialog
+from hvgui.gui.jobs.dialogs import dialog as job_dialog
 from hvgui.gui.model import cluster_view, health
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling import deferred_call, sleeping_timer, slices

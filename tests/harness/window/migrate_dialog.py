@@ -9,7 +9,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_dialog
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.shell.compare_window import show_migrations

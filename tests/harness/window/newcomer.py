@@ -14,7 +14,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.live_chart import LiveChart
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application

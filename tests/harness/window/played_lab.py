@@ -9,7 +9,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.kind import JobKind, JobKinds
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.lab.messages.frames import Frame, Pace, Receipt, Timeline

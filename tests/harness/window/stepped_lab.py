@@ -9,9 +9,9 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import metrics, run
 from hvgui.engine.state.world import Recorder
+from hvgui.gui.jobs.answers.sent_answer import sent_answer
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.open_jobs import open_jobs_of
-from hvgui.gui.jobs.sent_answer import sent_answer
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.lab.forecasts.preview import preview

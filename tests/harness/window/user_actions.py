@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QLabel, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.window import SettingsWindow

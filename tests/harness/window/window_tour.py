@@ -39,7 +39,7 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model import objects
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref

@@ -25,9 +25,9 @@ from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.status_line_jobs import StatusLineJobs
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.following.confirm_step import ConfirmStep

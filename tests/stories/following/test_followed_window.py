@@ -26,7 +26,7 @@ from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.pages.node_memory import stack_of
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text

@@ -17,8 +17,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.running import running_jobs
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.lab.running.session import Session

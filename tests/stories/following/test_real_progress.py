@@ -13,8 +13,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
 from hvgui.gui.features.storage.disks.add_disk.choices import ranked_places
+from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.running import running_jobs
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.storage.disks import AddDisks, NewDisk

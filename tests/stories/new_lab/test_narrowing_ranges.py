@@ -22,7 +22,7 @@ from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.vms.import_vm.contents import vm_summary
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.inventories.barely_read import barely_read, barely_read_record

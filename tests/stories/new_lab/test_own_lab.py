@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.window.full_volume import fills_volume, moves_vms_off
 from tests.harness.window.newcomer import Newcomer

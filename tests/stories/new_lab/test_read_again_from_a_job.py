@@ -10,7 +10,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.new_lab.import_cluster import ReadClusterPage
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.moves.move import VmMove

@@ -12,7 +12,7 @@ from hvgui.gui.features.overview.small_graphs import SmallGraphs
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.labels.storage import disk_text
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.space.space_parts import SpacePartKind

@@ -11,8 +11,8 @@ from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.gui.widgets.question import RequestQuestion

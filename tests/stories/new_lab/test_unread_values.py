@@ -15,7 +15,7 @@ from hvgui.exchange.inventory.gaps_and_faults.gap_search import OPTIONAL_PROPERT
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.unread_rows import FACTS_OF_ROWS
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.space.volume_chooser import VolumeChooser
 from hvgui.lab.running.session import Session

@@ -20,8 +20,8 @@ from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.commands.availability import availability_of
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application

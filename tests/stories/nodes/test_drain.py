@@ -20,8 +20,8 @@ from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.drain.job import Goal
+from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.running import running_jobs
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.steady_times import round_forecast
 from hvgui.gui.widgets.question import QuestionDialog

@@ -19,7 +19,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.page_jobs import job_result
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
-from hvgui.gui.jobs.running import running_jobs
+from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application

@@ -10,7 +10,7 @@ from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.requests.migration.storage_migration import MoveStorage
 from tests.harness.clusters.small_cluster import small_record, small_vm

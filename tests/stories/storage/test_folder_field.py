@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.space.folder_field import FolderField
 from hvgui.gui.space.volume_chooser import VolumeChooser

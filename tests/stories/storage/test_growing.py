@@ -12,7 +12,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.disks.expand_disk.dialog import ExpandDiskDialog
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.space.space_parts import SpacePartKind

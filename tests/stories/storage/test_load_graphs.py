@@ -12,7 +12,7 @@ from hvgui.cluster.results.metrics import disk_latency_seconds
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, format_bytes, in_seconds, nanoseconds
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.theme import colors

@@ -7,8 +7,8 @@ import pytest
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.space.folder_field import FolderField

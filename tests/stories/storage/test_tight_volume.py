@@ -9,7 +9,7 @@ from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS, TIB, format_bytes
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets.message_banner import MessageBanner

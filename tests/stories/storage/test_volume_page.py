@@ -18,8 +18,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.volume.traffic import steady_order
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.tree_text import cell_icon, in_place_of_state
 from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime

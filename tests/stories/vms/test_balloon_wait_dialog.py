@@ -10,7 +10,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
-from hvgui.gui.jobs.copy_result import CopyResultButton
+from hvgui.gui.jobs.copying.copy_result import CopyResultButton
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.engine.engine_world import guest

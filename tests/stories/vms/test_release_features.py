@@ -13,7 +13,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.settings.vm_pages.checkpoints_page import SnapshotsPage
 from hvgui.gui.settings.window import SettingsWindow

@@ -15,7 +15,7 @@ from hvgui.gui.cards import painting
 from hvgui.gui.cards.card_style import text_width
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.features.history.task_list import status_of, what_of
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, switch_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import COMMANDS

@@ -10,8 +10,8 @@ from shiboken6 import createdByPython
 
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.graphs.graph import graphs_in
-from hvgui.gui.jobs.copy_result import CopyResultButton
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.copying.copy_result import CopyResultButton
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.gui.graphs.axes import Ruler
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.window.user_actions import run_command, select_object
 

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QAbstractButton, QApplication, QPushButton, QWidge
 
 import hvgui.gui
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets.controls import discard, vbox
 from hvgui.gui.widgets.dialogs import SecondaryWindow

@@ -22,7 +22,7 @@ from hvgui.gui.features.overview.large_graph import TotalPanel
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.overview.status_items import assess
 from hvgui.gui.features.overview.tab import OverviewTab
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model import health
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application

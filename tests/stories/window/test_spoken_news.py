@@ -6,7 +6,7 @@ import pytest
 from PySide6.QtCore import QCoreApplication, QEvent, QPoint
 from PySide6.QtGui import QAccessible
 
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets import announcer
 from hvgui.requests.migration.live_migration import LiveMigrate

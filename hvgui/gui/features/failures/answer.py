@@ -16,7 +16,7 @@ from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.failures.modes import HEARTBEATS, RANDOM
 from hvgui.gui.features.failures.random_failures import band_text
-from hvgui.gui.jobs.figures import time_left
+from hvgui.gui.jobs.answers.figures import time_left
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.jobs import format_time_left

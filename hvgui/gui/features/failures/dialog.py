@@ -18,9 +18,9 @@ from hvgui.gui.features.failures.form import FailureForm
 from hvgui.gui.features.failures.graphs import FailureGraphs
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.failures.modes import DRIVE, POWER, RANDOM, preselected
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_states import ButtonStates
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_states import ButtonStates
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Ref, vm_ref

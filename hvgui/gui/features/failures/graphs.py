@@ -29,7 +29,7 @@ from hvgui.gui.features.failures.job import FailureJob, merged_outages
 from hvgui.gui.features.failures.pool_repair import marked_drives, repair_view
 from hvgui.gui.graphs.axes import duration_unit
 from hvgui.gui.graphs.painted.incident_chart import IncidentChartView
-from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref

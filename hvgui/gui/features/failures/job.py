@@ -27,10 +27,10 @@ from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.exchange.reports.incident_chart import is_growing
 from hvgui.gui.features.failures.draft import FailureDraft
 from hvgui.gui.features.failures.modes import RANDOM
+from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.recorded_series import RecordedSeries
 from hvgui.gui.model.drift import DRIFT_MS
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares

@@ -11,8 +11,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.jobs.graphs.views import GraphView, forecast_line, plain_curve, work_span
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.views import GraphView, forecast_line, plain_curve, work_span
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.space.drive_cards import NodeDrives, cards_of
 from hvgui.gui.style.translate import tr

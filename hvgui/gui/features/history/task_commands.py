@@ -7,7 +7,7 @@ from hvgui.gui.commands.command import NODE, TASK, TASK_MENU, VM, VM_MENU, VM_OR
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import not_one_vm
-from hvgui.gui.jobs.lookup import latest_drain, latest_work_on
+from hvgui.gui.jobs.listing.lookup import latest_drain, latest_work_on
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.translate import tr

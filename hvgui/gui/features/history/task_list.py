@@ -20,7 +20,7 @@ from hvgui.cluster.rules.storage.pool_health import RepairProgress, rebalance_pr
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
-from hvgui.gui.jobs.names import job_name
+from hvgui.gui.jobs.listing.names import job_name
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.clients import connections_lost_text

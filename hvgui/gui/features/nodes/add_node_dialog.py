@@ -23,11 +23,11 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.nodes import add_node_draft
 from hvgui.gui.features.nodes.add_node_form import AddNodeForm, ServerDraft
+from hvgui.gui.jobs.answers.figures import time_figures
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.job_forecast import SentForecast

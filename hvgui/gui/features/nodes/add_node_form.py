@@ -23,8 +23,8 @@ from hvgui.gui.cards.processor_picture import ShownProcessors, shown_processors
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.nodes import add_node_draft
 from hvgui.gui.features.nodes.add_node_draft import AddNodeDraft
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.model.labels.validation import counted_verdicts
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, node_ref, san_ref

@@ -20,15 +20,15 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
-from hvgui.gui.jobs.answers import problem_remarks
+from hvgui.gui.jobs.answers.figures import whole_time
+from hvgui.gui.jobs.answers.sentences import problem_remarks
+from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import whole_time
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.graphs.views import GraphView, plain_curve, work_span
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import GraphView, plain_curve, work_span
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.objects import Kind, Ref

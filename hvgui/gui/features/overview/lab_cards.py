@@ -16,7 +16,7 @@ from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.overview.drops import DropOffers
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.live_query import LiveQuery

@@ -26,14 +26,14 @@ from hvgui.cluster.values.units import GIB, format_bytes, format_percent
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.extend_outlook import outlook_view, unread_use_view
+from hvgui.gui.jobs.answers.figures import space_figures
+from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import space_figures
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.next_step import place_out_of_space
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.space.space_bar import SpaceBar

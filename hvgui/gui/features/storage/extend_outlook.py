@@ -14,9 +14,9 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine
+from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE, GraphView, Span
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, Span
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.style.translate import tr
 from hvgui.requests.storage.extend_volume import LunExtension

@@ -10,10 +10,10 @@ from hvgui.cluster.rules.storage.neighbors import find_neighbors
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE
 from hvgui.gui.jobs.job import D, Job
 from hvgui.gui.jobs.real_writing.neighbors import NeighborWait
 from hvgui.gui.jobs.real_writing.written import PlannedWrite, WrittenSoFar
-from hvgui.gui.jobs.views import SECONDS_BEFORE
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.step_progress import StepProgress

@@ -14,9 +14,9 @@ from hvgui.exchange.recording.live_readings import FileWork
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, until_moment
+from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE, GraphView, Span
 from hvgui.gui.jobs.real_writing.job import SECONDS_AFTER, WritingJob
 from hvgui.gui.jobs.real_writing.written import WrittenSoFar
-from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, Span
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.style.translate import tr
 

@@ -11,7 +11,7 @@ from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.jobs.answers import with_explanations
+from hvgui.gui.jobs.answers.sentences import with_explanations
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.model.migration import Migration
 from hvgui.gui.style.translate import counted, tr

@@ -17,7 +17,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.features.migration.migrate.sentences import brief_before, several_before, with_remarks
-from hvgui.gui.jobs.figures import whole_time
+from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.model.labels.remarks import not_checked_detail, second_copy_remarks
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.uncertainty_note import without_wide_range

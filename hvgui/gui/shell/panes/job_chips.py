@@ -9,7 +9,7 @@ from PySide6.QtGui import QKeyEvent, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
 
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, text_width, write
-from hvgui.gui.jobs.running import RunningJob, running_jobs
+from hvgui.gui.jobs.listing.running import RunningJob, running_jobs
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.jobs import format_time_left

@@ -17,7 +17,7 @@ from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.task_list import TaskModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, are_all_vms, existing_refs, exists, in_tree, vm_ref
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall

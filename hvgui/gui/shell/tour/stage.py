@@ -178,14 +178,14 @@ class TourStage:
             dialog.experiment.view.set_value(LINK_SPEEDS, bytes_per_second)
 
     def _fill_form(self, request: Request) -> None:
-        from hvgui.gui.jobs.dialog import JobDialog  # noqa: PLC0415  not before a job is shown
+        from hvgui.gui.jobs.dialogs.dialog import JobDialog  # noqa: PLC0415  not before a job is shown
 
         dialog = self.dialog
         if isinstance(dialog, JobDialog):
             dialog.fill_form(request)
 
     def _select_view(self, name: str) -> None:
-        from hvgui.gui.jobs.graph import JobGraph  # noqa: PLC0415  not before a job is shown
+        from hvgui.gui.jobs.graphs.graph import JobGraph  # noqa: PLC0415  not before a job is shown
 
         if self.dialog is not None and (graph := self.dialog.findChild(JobGraph)) is not None:
             graph.select_view(name)

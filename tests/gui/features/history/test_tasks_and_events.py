@@ -24,8 +24,8 @@ from hvgui.gui.details.current_status import task_status
 from hvgui.gui.features.history.event_log import EventPane
 from hvgui.gui.features.history.event_model import EventModel, _explained_with, is_about
 from hvgui.gui.features.history.task_list import TaskModel, TaskView, ref_of_operation
-from hvgui.gui.jobs.names import OTHER_OPERATIONS
-from hvgui.gui.jobs.running import running_jobs
+from hvgui.gui.jobs.listing.names import OTHER_OPERATIONS
+from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of

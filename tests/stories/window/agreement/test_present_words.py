@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.values.units import GIB, NANOSECONDS
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.labels.failover import vm_on_isolated_node
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.migration.live_migration import LiveMigrate

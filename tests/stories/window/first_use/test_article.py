@@ -36,9 +36,9 @@ from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.graphs.pages.node_memory import HostMemoryPanel
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.help.guide import GuideWindow

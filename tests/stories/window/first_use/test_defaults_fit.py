@@ -11,7 +11,7 @@ from hvgui.exchange.building.default_sizes import with_roomy_volumes
 from hvgui.exchange.building.lab_plan import VmGroup
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.gui.features.new_lab.create_lab.proposals import FIRST_PLAN, TEST_LAB_PLAN
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.graph_dialog import GraphDialog
 from tests.harness.window.every_dialog import dialogs_of

@@ -10,7 +10,7 @@ from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.migration.migrate.experiment.view import ExperimentView
 from hvgui.gui.graphs.live_chart import LiveChart
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.shell.suggestion_bar import SuggestionBar
 from hvgui.gui.widgets.step_list import StepList, StepState

@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QApplication, QPushButton
 
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
 from tests.harness.inventories.barely_read import barely_read_record

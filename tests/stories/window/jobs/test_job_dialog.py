@@ -17,11 +17,11 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.kind import JobKind, JobKinds
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.theme import colors

@@ -10,7 +10,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.commands.availability import AvailabilityChecker
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID

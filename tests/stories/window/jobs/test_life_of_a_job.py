@@ -21,8 +21,8 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, drive_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS

@@ -13,8 +13,8 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview

@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QComboBox, QLabel
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.gui.commands.command import HELP_MENU
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS

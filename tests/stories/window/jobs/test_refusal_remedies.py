@@ -13,7 +13,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, TIB
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.refusals.feature_rows import Support
 from hvgui.gui.model.objects import vm_ref

@@ -20,7 +20,7 @@ from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.health.what_if.answer import case_brief
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.host_rating import TargetList

@@ -16,7 +16,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
-from hvgui.gui.jobs.figures import whole_time
+from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import dismissed_text, move_text, share_text, waiting_text

@@ -22,11 +22,11 @@ from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.features.balancing.node_loads import LoadRequester, loads_detail
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.exporting.export import copy_picture
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.answers.sent_answer import sent_answer
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_row import show_button_state
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.sent_answer import sent_answer
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, exists, vm_ref

@@ -19,7 +19,7 @@ from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.assumed_marker import marked, with_boot_mark
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import has_assumed_figures
-from hvgui.gui.jobs.figures import whole_time
+from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.pool_checks import rounded
 

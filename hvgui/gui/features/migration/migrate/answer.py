@@ -30,10 +30,10 @@ from hvgui.gui.features.migration.migrate.figures import ForecastComparison, com
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import WHERE_TIME_GOES, with_remarks
 from hvgui.gui.features.migration.migrate.speed import speed_text
-from hvgui.gui.jobs.figures import speed, time_left
+from hvgui.gui.jobs.answers.figures import speed, time_left
+from hvgui.gui.jobs.answers.rated_answer import remaining_risks
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.rated_answer import remaining_risks
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import silence_text
 from hvgui.gui.model.job_clock import job_clock_of

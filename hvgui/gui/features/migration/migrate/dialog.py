@@ -29,7 +29,7 @@ from hvgui.gui.features.migration.migrate.page import MigratePage, title_of
 from hvgui.gui.features.migration.migrate.refused_plan import find_fix, refusal_of
 from hvgui.gui.features.migration.migrate.several_vms_mode import SeveralVmsMode
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
 from hvgui.gui.model.labels.sources import with_guesses

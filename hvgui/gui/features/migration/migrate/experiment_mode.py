@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QToolTip
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.features.migration.migrate.experiment.view import ExperimentView
 from hvgui.gui.features.migration.migrate.job import MigrateJob
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import discard, enable_unless, push_button

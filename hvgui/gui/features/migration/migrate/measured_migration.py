@@ -17,7 +17,7 @@ from hvgui.gui.features.migration.migrate.sentences import blackout_figure
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.painted.pass_chart import PassBar
 from hvgui.gui.graphs.plotting.plot import ShadedBand
-from hvgui.gui.jobs.figures import time_left, whole_time
+from hvgui.gui.jobs.answers.figures import time_left, whole_time
 from hvgui.gui.jobs.phase import phase_of_task
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.followed_job_texts import compared_with_forecast

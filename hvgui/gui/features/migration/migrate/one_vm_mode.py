@@ -10,9 +10,9 @@ from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.page import MigratePage
 from hvgui.gui.graphs.migration_scene import MigrationScene
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_row import show_button_state
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.migration import SlowMotion

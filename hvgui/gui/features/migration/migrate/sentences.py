@@ -18,7 +18,7 @@ from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate.figures import middle_of, whole_seconds
-from hvgui.gui.jobs.figures import whole_time
+from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.model.labels.clients import were_lost_text
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import TASK_STATES, first_names

@@ -8,9 +8,9 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.page import MigratePage
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_row import show_button_state
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.moves.move import VmMove

@@ -11,10 +11,10 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.refusals.feature_rows import compare_features
 from hvgui.gui.jobs.refusals.feature_table import FeatureTable
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.migration import Migration
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation

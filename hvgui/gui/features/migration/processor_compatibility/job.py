@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds, in_seconds
-from hvgui.gui.jobs.answers import end_text
+from hvgui.gui.jobs.answers.figures import time_figures
+from hvgui.gui.jobs.answers.sentences import end_text
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob

@@ -33,7 +33,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal, vms_concerned
-from hvgui.gui.jobs.figures import whole_time
+from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import compared_with_forecast, silence_text

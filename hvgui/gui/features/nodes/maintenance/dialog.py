@@ -33,10 +33,10 @@ from hvgui.gui.features.nodes.maintenance.page import MaintenancePage
 from hvgui.gui.features.nodes.maintenance.progress import MaintenanceProgress
 from hvgui.gui.features.nodes.maintenance.sheet import NightSheet
 from hvgui.gui.features.nodes.maintenance.transcript import TranscriptView, is_from_cluster, transcript_answer
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_row import show_button_state
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView

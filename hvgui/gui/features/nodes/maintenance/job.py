@@ -21,9 +21,9 @@ from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast
 from hvgui.cluster.results.time_range import TimeRange
+from hvgui.gui.jobs.backends.lab_backend import LabBackend
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lab_backend import LabBackend
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase

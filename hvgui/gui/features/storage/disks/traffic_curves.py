@@ -12,10 +12,10 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.jobs.graphs.load_curves import stacked_curve, with_sharp_edges
+from hvgui.gui.jobs.graphs.load_views import load_view, writing_views
+from hvgui.gui.jobs.graphs.views import GraphView, forecast_line, range_views
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.load_curves import stacked_curve, with_sharp_edges
-from hvgui.gui.jobs.load_views import load_view, writing_views
-from hvgui.gui.jobs.views import GraphView, forecast_line, range_views
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.style.translate import tr

@@ -12,7 +12,7 @@ from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
 from hvgui.gui.features.storage.move_storage.objections import objections_to_moving
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref
 
 _VMS_PER_STEP = 100

@@ -18,7 +18,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.space.folder_field import FolderField, own_folder_tip
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field

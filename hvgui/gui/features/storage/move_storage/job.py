@@ -20,12 +20,12 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.jobs.answers.figures import copy_figures, space_figures, time_figures
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import copy_figures, space_figures, time_figures
-from hvgui.gui.jobs.load_views import copy_views
+from hvgui.gui.jobs.graphs.load_views import copy_views
+from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr

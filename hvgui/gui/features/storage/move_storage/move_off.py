@@ -17,7 +17,7 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr

@@ -10,9 +10,9 @@ from hvgui.cluster.values.names import list_names
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.pool.drives_job import DrivesJob
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.space.drive_cards import DriveCards, cards_of, with_marked_drives, with_planned_drives
 from hvgui.gui.style.translate import tr

@@ -19,11 +19,11 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
-from hvgui.gui.jobs.answers import forecast_seconds
+from hvgui.gui.jobs.answers.sentences import forecast_seconds
 from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.graphs.views import GraphView, forecast_line, plain_curve, work_span
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob, step_state_of
-from hvgui.gui.jobs.views import GraphView, forecast_line, plain_curve, work_span
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.pool_states import repair_share, repair_text
 from hvgui.gui.model.looks.any_object import look_of

@@ -18,8 +18,8 @@ from hvgui.gui.features.vms.checkpoints.jobs import (
     TakeCheckpointJob,
 )
 from hvgui.gui.features.vms.checkpoints.tree import settings_lines
-from hvgui.gui.jobs.form import JobForm
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox

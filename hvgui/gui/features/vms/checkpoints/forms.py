@@ -11,8 +11,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, text

@@ -14,8 +14,8 @@ from hvgui.cluster.values.units import format_percent
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine
+from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.style.translate import tr
 
 _DAY_SECONDS = 86_400.0

@@ -34,20 +34,20 @@ from hvgui.gui.features.vms.checkpoints.chain_picture import (
 from hvgui.gui.features.vms.checkpoints.growth_views import week_views
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
-from hvgui.gui.jobs.backend import OnRealCluster
+from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
+from hvgui.gui.jobs.backends.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
-from hvgui.gui.jobs.load_views import load_metrics, writing_views
-from hvgui.gui.jobs.part import JobPart
-from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.recorded_series import RecordedSeries
-from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import (
+from hvgui.gui.jobs.graphs.load_views import load_metrics, writing_views
+from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries
+from hvgui.gui.jobs.graphs.views import (
     GraphView,
     plain_curve,
     space_views,
     writes_anything,
 )
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
+from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr

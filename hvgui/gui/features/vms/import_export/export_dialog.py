@@ -15,8 +15,8 @@ from hvgui.gui.features.vms.import_export.export_files import ExportedFilesPanel
 from hvgui.gui.features.vms.import_export.export_form import ExportForm
 from hvgui.gui.features.vms.import_export.export_job import ExportJob
 from hvgui.gui.graphs.painted.route_picture import Leg, RoutePicture, Station
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, push_button, vbox

@@ -33,8 +33,8 @@ from hvgui.gui.features.vms.import_export.export_work import (
     planned_export,
     real_export_bytes,
 )
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.style.settings import remembered_text
 from hvgui.gui.style.translate import counted, tr

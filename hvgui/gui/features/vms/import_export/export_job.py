@@ -25,9 +25,9 @@ from hvgui.exchange.export.plan import ExportPlan
 from hvgui.gui.features.vms.import_export.export_form import FOLDER_SETTING, ExportDraft
 from hvgui.gui.features.vms.import_export.export_work import ExportResults, PlannedExport, work_of
 from hvgui.gui.features.vms.import_export.recent_sources import remember_export
-from hvgui.gui.jobs.answers import problem_remarks
-from hvgui.gui.jobs.backend import Backend
-from hvgui.gui.jobs.figures import time_left, whole_time
+from hvgui.gui.jobs.answers.figures import time_left, whole_time
+from hvgui.gui.jobs.answers.sentences import problem_remarks
+from hvgui.gui.jobs.backends.backend import Backend
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob

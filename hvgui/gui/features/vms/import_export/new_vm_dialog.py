@@ -18,14 +18,14 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
+from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
-from hvgui.gui.jobs.load_views import writing_views
+from hvgui.gui.jobs.graphs.load_views import writing_views
+from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob, step_of_task
-from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.space.space_bar import SpaceBar

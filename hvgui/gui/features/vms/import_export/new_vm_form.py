@@ -25,8 +25,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes, format_percent, format_rate
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.space.folder_field import FolderField, own_folder_tip
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field

@@ -31,11 +31,11 @@ from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownC
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
-from hvgui.gui.jobs.answers import with_reasons
-from hvgui.gui.jobs.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
+from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
+from hvgui.gui.jobs.answers.sentences import with_reasons
+from hvgui.gui.jobs.graphs.storage_contention import is_load_known
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
-from hvgui.gui.jobs.storage_contention import is_load_known
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import running_job_text, silence_text
 from hvgui.gui.model.labels.remarks import remarks_of, second_copy_remarks

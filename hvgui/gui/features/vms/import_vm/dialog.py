@@ -17,9 +17,9 @@ from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy
 from hvgui.gui.features.vms.import_vm.job import ImportDraft, ImportJob, PlaceFix
 from hvgui.gui.features.vms.import_vm.screen import GuestScreen, ScreenView, original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_row import show_button_state
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge

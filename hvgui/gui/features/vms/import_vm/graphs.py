@@ -19,10 +19,10 @@ from hvgui.gui.features.vms.import_vm.source import SourceField
 from hvgui.gui.features.vms.import_vm.views import import_views
 from hvgui.gui.features.vms.import_vm.vm_list import ImportList
 from hvgui.gui.graphs.job_bands import job_bands
-from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.graphs.graph import JobGraph
+from hvgui.gui.jobs.graphs.views import space_views
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.views import measured_views
-from hvgui.gui.jobs.views import space_views
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr, vm_count_text
 from hvgui.gui.widgets.answer_view import unscrolled_height

@@ -12,7 +12,7 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.steps import seconds_of
-from hvgui.gui.jobs.figures import time_figures, whole_time
+from hvgui.gui.jobs.answers.figures import time_figures, whole_time
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Preview

@@ -13,9 +13,9 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.steps import is_generalized
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.plotting.plot import ShadedBand
-from hvgui.gui.jobs.load_views import copy_views
+from hvgui.gui.jobs.graphs.load_views import copy_views
+from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.space.space_parts import SpaceChange
 from hvgui.gui.style.translate import tr
 

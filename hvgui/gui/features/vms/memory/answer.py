@@ -42,8 +42,8 @@ from hvgui.gui.features.vms.memory.figures import large_figures, more_figures, s
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.features.vms.memory.longer_forecast import find_balloon_wait
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
-from hvgui.gui.jobs.answers import end_text, with_explanations
-from hvgui.gui.jobs.figures import time_figures
+from hvgui.gui.jobs.answers.figures import time_figures
+from hvgui.gui.jobs.answers.sentences import end_text, with_explanations
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text

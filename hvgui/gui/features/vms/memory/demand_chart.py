@@ -17,7 +17,7 @@ from hvgui.gui.graphs.axes import AxisOrigin, Quantity, Ticks
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plotting.plot import Drawing, ShadedBand
-from hvgui.gui.jobs.views import Span
+from hvgui.gui.jobs.graphs.views import Span
 from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.demand_course import calculate_course, choose_span

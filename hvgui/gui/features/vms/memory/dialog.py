@@ -13,8 +13,8 @@ from hvgui.gui.features.vms.memory.form import MemoryForm
 from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
 from hvgui.gui.features.vms.memory.job import RESTART_TEXT, MemoryJob
 from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import unscrolled_height

@@ -11,7 +11,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.vms.memory.final_memory import BalloonWait
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, enable_unless, hbox, link_button, spring, vbox
 

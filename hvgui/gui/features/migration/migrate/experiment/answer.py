@@ -29,8 +29,8 @@ from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import WHERE_TIME_GOES, blackout_figure, forecast_blackout_text
 from hvgui.gui.features.migration.migrate.speed import shrinking_text
 from hvgui.gui.graphs.painted.client_video import PlayedVideo
-from hvgui.gui.jobs.figures import whole_time
-from hvgui.gui.jobs.unknowns import with_unknowns
+from hvgui.gui.jobs.answers.figures import whole_time
+from hvgui.gui.jobs.answers.unknowns import with_unknowns
 from hvgui.gui.model.labels.figures import has_assumed_link
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.steady_times import SteadyTimes

@@ -22,7 +22,7 @@ from hvgui.gui.features.migration.migrate.experiment.graphs import ExperimentGra
 from hvgui.gui.features.migration.migrate.experiment.track_sentences import describe_track
 from hvgui.gui.features.migration.migrate.experiment.tracks import LINK_SPEEDS, MEMORY_WRITES, ConditionScale, Track
 from hvgui.gui.features.migration.migrate.job import MigrateJob
-from hvgui.gui.jobs.copy_result import CopyResultButton, ResultCaption, caption_result
+from hvgui.gui.jobs.copying.copy_result import CopyResultButton, ResultCaption, caption_result
 from hvgui.gui.jobs.refusals.veil import Veil
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall

@@ -24,17 +24,17 @@ from hvgui.gui.features.storage.disks.add_disk.graphs import space_change
 from hvgui.gui.features.storage.disks.add_disk.guest_card import has_kept_running
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.disk_traffic import drive_letters
-from hvgui.gui.jobs.answers import (
+from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures, whole_time
+from hvgui.gui.jobs.answers.sentences import (
     forecast_seconds,
     problem_remarks,
     unfinished_answer,
     with_reasons,
     without_duration,
 )
-from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures, whole_time
+from hvgui.gui.jobs.graphs.storage_contention import is_load_known
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
-from hvgui.gui.jobs.storage_contention import is_load_known
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text, silence_text
 from hvgui.gui.style.translate import counted, tr

@@ -11,7 +11,7 @@ from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.features.storage.disks.add_disk.graphs import AddDiskGraphs
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.steps import steps_of
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.widgets.answer_view import unscrolled_height
 from hvgui.gui.widgets.graph_dialog import PictureArea

@@ -11,10 +11,10 @@ from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.graphs.job_bands import job_bands
-from hvgui.gui.jobs.graph import JobGraph
-from hvgui.gui.jobs.load_views import with_space
+from hvgui.gui.jobs.graphs.graph import JobGraph
+from hvgui.gui.jobs.graphs.load_views import with_space
+from hvgui.gui.jobs.graphs.views import space_views
 from hvgui.gui.jobs.real_writing.views import measured_views
-from hvgui.gui.jobs.views import space_views
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr

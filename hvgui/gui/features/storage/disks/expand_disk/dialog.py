@@ -15,7 +15,7 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.disks.expand_disk.form import ExpandDiskForm
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskGrowth, UnreadDisks
-from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.conditions.condition import Fix

@@ -15,7 +15,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.disk_traffic import disk_name, drive_letters
-from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.model.labels.storage import disk_size_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation

@@ -20,13 +20,13 @@ from hvgui.gui.features.storage.disks.disk_traffic import (
     DiskTraffic,
 )
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
-from hvgui.gui.jobs.backend import OnRealCluster
+from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
+from hvgui.gui.jobs.backends.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
-from hvgui.gui.jobs.load_views import with_space
+from hvgui.gui.jobs.graphs.load_views import with_space
+from hvgui.gui.jobs.graphs.views import GraphView, writes_anything
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import GraphView, writes_anything
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange

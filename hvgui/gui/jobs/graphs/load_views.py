@@ -18,16 +18,15 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import LimitLine
-from hvgui.gui.jobs.figures import space_figures
-from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.load_curves import local_traffic_curves, traffic_curves, traffic_limits, wait_curves
-from hvgui.gui.jobs.storage_contention import (
+from hvgui.gui.jobs.answers.figures import space_figures
+from hvgui.gui.jobs.graphs.load_curves import local_traffic_curves, traffic_curves, traffic_limits, wait_curves
+from hvgui.gui.jobs.graphs.storage_contention import (
     SharedStorage,
     find_shared_storage,
     is_load_known,
     slowed_vm_bits,
 )
-from hvgui.gui.jobs.views import (
+from hvgui.gui.jobs.graphs.views import (
     SECONDS_BEFORE,
     GraphView,
     Span,
@@ -38,6 +37,7 @@ from hvgui.gui.jobs.views import (
     space_views,
     writes_anything,
 )
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr

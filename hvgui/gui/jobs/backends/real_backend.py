@@ -17,7 +17,7 @@ from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
-from hvgui.gui.jobs.backend import Backend, ButtonState, OnRealCluster
+from hvgui.gui.jobs.backends.backend import Backend, ButtonState, OnRealCluster
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import WantedRehearsal, WantedStep

@@ -15,8 +15,8 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.jobs.chosen_settings import list_chosen_settings
-from hvgui.gui.jobs.copy_result import CopyResultButton, ResultCaption, result_sheet, result_text
+from hvgui.gui.jobs.copying.chosen_settings import list_chosen_settings
+from hvgui.gui.jobs.copying.copy_result import CopyResultButton, ResultCaption, result_sheet, result_text
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks

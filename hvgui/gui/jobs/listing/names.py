@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.gui.jobs.open_jobs import job_kinds_of
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.style.translate import tr
 

@@ -16,7 +16,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, rating_of_share
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
-from hvgui.gui.jobs.answers import forecast_seconds
+from hvgui.gui.jobs.answers.sentences import forecast_seconds
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.jobs import format_time_left

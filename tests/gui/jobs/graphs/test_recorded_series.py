@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hvgui.gui.jobs.recorded_series import RecordedSeries
+from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries
 
 
 @pytest.mark.parametrize(

@@ -8,8 +8,8 @@ from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QDialog, QPushButton, QWidget
 
-from hvgui.gui.jobs.backend import ButtonState
-from hvgui.gui.jobs.button_states import ButtonStates
+from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.dialogs.button_states import ButtonStates
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow

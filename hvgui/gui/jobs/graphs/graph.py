@@ -19,8 +19,8 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT, LiveChart, with_mark_in_legend
 from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE, GraphView, Span, space_views
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, Span, space_views
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import SpaceChange

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import TaskId
-from hvgui.gui.jobs.backend import Backend
+from hvgui.gui.jobs.backends.backend import Backend
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import why_refused

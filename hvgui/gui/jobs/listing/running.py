@@ -9,8 +9,8 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.names import job_name
-from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
+from hvgui.gui.jobs.listing.names import job_name
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.drain_progress import DrainProgress
 from hvgui.gui.model.job_clock import job_clock_of

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm_answer import with_remaining_risks
+from hvgui.gui.jobs.answers.rated_answer import rated_answer, remaining_risks
+from hvgui.gui.jobs.answers.unknowns import with_result_first, with_unknowns
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.open_jobs import job_kinds_of
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.rated_answer import rated_answer, remaining_risks
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.unknowns import with_result_first, with_unknowns
 
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView

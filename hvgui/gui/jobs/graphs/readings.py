@@ -10,8 +10,8 @@ from hvgui.cluster.results.metrics import DiskActivity, MigrationProgress
 from hvgui.cluster.results.storage_load import LoadSeries
 from hvgui.cluster.values.ids import SanId, TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.recorded_series import RecordedSeries
-from hvgui.gui.jobs.storage_readings import StorageReadings
+from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries
+from hvgui.gui.jobs.graphs.storage_readings import StorageReadings
 from hvgui.gui.jobs.times import JobTimes
 
 if TYPE_CHECKING:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import job_kinds_of, open_jobs_of
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job

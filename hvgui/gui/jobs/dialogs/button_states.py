@@ -19,7 +19,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.phase import JobPhase

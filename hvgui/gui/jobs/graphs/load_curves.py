@@ -12,9 +12,9 @@ from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.colors import HUE_OF_ROLE, ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, with_jumps
+from hvgui.gui.jobs.graphs.storage_contention import SharedStorage
+from hvgui.gui.jobs.graphs.views import forecast_line
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.storage_contention import SharedStorage
-from hvgui.gui.jobs.views import forecast_line
 from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr

@@ -18,20 +18,20 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import finish_assemblies
-from hvgui.gui.jobs.button_row import JobButtons
-from hvgui.gui.jobs.button_states import ButtonStates, button_states_of
-from hvgui.gui.jobs.copy_result import CopyResultButton, ResultCaption, caption_result
+from hvgui.gui.jobs.answers.rated_answer import rated_answer
+from hvgui.gui.jobs.answers.sent_answer import sent_answer
+from hvgui.gui.jobs.answers.unknowns import Offer, offer_for, with_unknowns
+from hvgui.gui.jobs.copying.copy_result import CopyResultButton, ResultCaption, caption_result
+from hvgui.gui.jobs.dialogs.button_row import JobButtons
+from hvgui.gui.jobs.dialogs.button_states import ButtonStates, button_states_of
+from hvgui.gui.jobs.dialogs.keys import HistoryKeys
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, resuming_vms
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.rated_answer import rated_answer
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, above_picture, first_refused
 from hvgui.gui.jobs.refusals.remedies import RemedyDialog, RemedyJob
 from hvgui.gui.jobs.refusals.view import RefusalView
-from hvgui.gui.jobs.sent_answer import sent_answer
-from hvgui.gui.jobs.unknowns import Offer, offer_for, with_unknowns
 from hvgui.gui.model.labels.remarks import not_checked_detail
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.scheduling.pacing import Pacing

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.assumed_marker import marked
-from hvgui.gui.jobs.figures import mark_as_minimum, time_left, whole_time
+from hvgui.gui.jobs.answers.figures import mark_as_minimum, time_left, whole_time
 
 
 def test_minimum_is_only_given_where_it_has_a_number() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.records.tasks import Phase
-from hvgui.gui.jobs.speed_up import choose_speed
+from hvgui.gui.jobs.backends.speed_up import choose_speed
 
 
 @pytest.mark.parametrize("seconds", [20, 240, 3_600])

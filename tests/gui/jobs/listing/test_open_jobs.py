@@ -14,7 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.details import page_jobs
 from hvgui.gui.details.status import Status
 from hvgui.gui.details.status_line_jobs import line_jobs_of
-from hvgui.gui.jobs.open_jobs import Owner, open_jobs_of
+from hvgui.gui.jobs.listing.open_jobs import Owner, open_jobs_of
 from hvgui.gui.model.objects import vm_ref
 from hvgui.lab.messages.frames import Receipt
 from tests.harness.window.played_lab import TASK, PlainJob

@@ -11,10 +11,10 @@ from PySide6.QtWidgets import QToolTip, QWidget
 from hvgui.cluster.results.brief import PENDING, Brief, as_sentence
 from hvgui.exchange.files.csv_files import escape_lines
 from hvgui.gui.graphs.exporting.export import Sheet, copy_sheet
-from hvgui.gui.jobs.chosen_settings import list_chosen_settings
+from hvgui.gui.jobs.copying.chosen_settings import list_chosen_settings
+from hvgui.gui.jobs.copying.result_sheet import ResultSheet
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.result_sheet import ResultSheet
 from hvgui.gui.model.terms import local_ns
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView, detail_text

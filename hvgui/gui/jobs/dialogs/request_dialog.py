@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.brief import Brief
-from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.form import JobForm
-from hvgui.gui.jobs.graph import JobGraph
+from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.space.space_bar import SpaceBar
