@@ -69,7 +69,7 @@ class SlowDisks(msgspec.Struct, frozen=True):
         return replace(self, effect=effect, seconds=seconds)
 
     def remarks(self, *, is_over: bool = False) -> list[Remark]:
-        """Return its sentence, unless there is nothing to say. What is over warns of nothing."""
+        """Return the remark on slowed VMs, unless there is nothing to say. A job that is over warns of nothing."""
         if self.effect is DiskEffect.NONE:
             return []
         return [Remark(NEUTRAL if is_over else self.rating, self._sentence(is_over=is_over), SLOW_DISKS)]

@@ -131,8 +131,8 @@ def _scenario(hardware: Hardware) -> str:
     tables = ['storage = "direct"' if hardware.has_pool else ""]
     tables.append(f'[profile]\nbase = "{hardware.release}"\nunused_memory_share = 1\nstorage_migrations_per_node = 9')
     tables.append('[[network]]\nname = "LAN"')
-    for san in ("SECOND",) if hardware.has_pool else ("FIRST", "SECOND"):
-        tables.append(f'[[san]]\nname = "{san}"\nspeed = "{speeds["san", san]:.0f} B/s"')
+    sans = ("SECOND",) if hardware.has_pool else ("FIRST", "SECOND")
+    tables += (f'[[san]]\nname = "{san}"\nspeed = "{speeds["san", san]:.0f} B/s"' for san in sans)
     for node in NODES:
         tables.append(f'[[node]]\nname = "{node}"\nmemory = "64 GB"\nprocessor = "2 x xeon-e5540"')
         tables.append(f'[[link]]\nnode = "{node}"\npayload = "{speeds["link", node]:.0f} B/s"')

@@ -217,8 +217,8 @@ _FILES = Chapter(
         ),
         TourStep(
             "Import it as a copy",
-            "The copy gets its own identity, so both can run without generalizing. hvgui warns, because copying fills "
-            "the SAN that the other VMs use too.",
+            "The copy gets its own identity, so you needn't generalize the original. hvgui warns, because copying "
+            "fills the SAN that other VMs use too.",
             _IMPORT,
             does=(prerequisites.free_lun, prerequisites.running("TEST01")),
             sends_job=True,
