@@ -95,6 +95,12 @@ class Refresh(msgspec.Struct):
     replaced: bool = False
     """Whether another moment or branch is shown. In that case everything is listed as changed."""
 
+    @property
+    def may_change_checks(self) -> bool:
+        """Whether the checks of a request could now give another answer."""
+        has_other_records = bool(self.vms or self.nodes or self.things)
+        return has_other_records or self.drift or self.replaced
+
     def __bool__(self) -> bool:
         has_objects = self.vms or self.removed_vms or self.nodes or self.tasks or self.ended_tasks
         return bool(has_objects or self.things or self.metrics or self.drift)

@@ -121,7 +121,7 @@ class RequestReview(QObject):
             self._context.cluster_view.refreshed.connect(self._on_refresh)
 
     def _on_refresh(self, refresh: Refresh) -> None:
-        if refresh.vms or refresh.nodes or refresh.things or refresh.drift or refresh.replaced:
+        if refresh.may_change_checks:
             self.check_again()
 
     @property
