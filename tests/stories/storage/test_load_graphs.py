@@ -95,9 +95,11 @@ def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnishe
     assert 0.2 < dialog.graphs.slots.cards[-1].done_share < 0.8
     count = len(slowed_vms(app, before) - {dialog.job.vm.id})
     assert count > len(dialog.job.place.vms_in(cluster_of(app)))
-    for text in (promise, dialog.answer.brief.outcome, graph.upper_chart.accessibleName()):
-        assert str(count) in text.split()
+    assert str(count) in graph.upper_chart.accessibleName().split()
     (wait,) = graph.upper_chart.curves
+    assert max(edge.max() for _, edge in wait.edges) < 0.020
+    assert promise == "Other VMs shouldn't notice."
+    assert promise in [remark.text for remark in dialog.answer.brief.remarks]
     usual_seconds, busy_seconds = wait.measured[1][[0, -1]]
     added_seconds = [edge.max() - usual_seconds for _, edge in wait.edges]
     assert added_seconds == pytest.approx((busy_seconds - usual_seconds) * np.array([0.25, 4]), rel=0.05)
