@@ -50,7 +50,7 @@ def describe_busy_storage(
     own_vms = {getattr(part.request, "vm", None) for part in proposal.every_step}
     places = {StoragePlace.of(cluster, file) for effect in effects for file in effect.files}
     neighbors = {vm for place in places for vm in find_neighbors(cluster, place, ())} - own_vms
-    guids = (cluster.vms[vm].guid.lower() for vm in neighbors if vm is not None)
+    guids = (cluster.vms[vm].guid.lower() for vm in neighbors)
     # A VM without any disk operation has no latency.
     latencies = [seconds for guid in guids if (seconds := reading.vm_latency_seconds.get(guid, 0.0)) > 0.0]
     # One poll of one VM may be a spike.

@@ -154,10 +154,11 @@ def _warnings_of_migrations(
     cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
 ) -> Iterator[Problem]:
     """Yield what Migrate's checks say of the possible live migrations, each kind for the first move that has it."""
+    used_volumes = {disk.volume for vm in vms for disk in vm.disks}
     redirected = frozenset(
         volume.id
         for volume in cluster.volumes.values()
-        if any(volume_access(cluster, to, volume) is Access.REDIRECTED for to in targets)
+        if volume.id in used_volumes and any(volume_access(cluster, to, volume) is Access.REDIRECTED for to in targets)
     )
     # There can be thousands of VMs. Of those with the same storage and owners, the one with most processors stands in.
     examples: dict[object, VirtualMachine] = {}
