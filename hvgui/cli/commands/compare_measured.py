@@ -22,18 +22,19 @@ from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.batch.measured_migrations import (
     BLACKOUT_TOLERANCE,
     BLACKOUT_TOLERANCE_SECONDS,
+    MEASURED_RUNS,
     TOLERANCE,
     ComparedRow,
     Comparison,
-    MeasuredError,
     MeasuredRun,
     RelativeErrors,
     compare_row,
     read_measured,
     summarize_comparison,
 )
-from hvgui.lab.batch.memory_readings import SHIPPED_READINGS, has_memory_readings, read_memory_readings
-from hvgui.lab.batch.published_rows import has_published_rows, read_published
+from hvgui.lab.batch.measurement_table import MeasuredError, recognize_kind
+from hvgui.lab.batch.memory_readings import MEMORY_READINGS, SHIPPED_READINGS, read_memory_readings
+from hvgui.lab.batch.published_rows import PUBLISHED_TIMES, read_published
 from hvgui.shipped import shipped_file
 
 _HEADINGS = ("Run", "Converges", "Total", "Model", "Error", "Range", "Sent", "Model", "Blackout", "Model", "Passes", "")
@@ -81,15 +82,22 @@ def run_compare_measured(options: argparse.Namespace) -> int:
     if path is not None and str(path) == Path(SHIPPED_READINGS).name and not path.exists():
         path = shipped_file(SHIPPED_READINGS)  # Users of an installed hvgui don't know its folder.
     try:
-        if path is None or has_published_rows(path):
-            holds = print_published_comparison(read_published(path), as_json=options.json)
-        elif has_memory_readings(path):
-            holds = print_memory_comparison(read_memory_readings(path), as_json=options.json)
-        else:
-            holds = _print_comparison(read_measured(path), as_json=options.json)
+        holds = _compare_file(path, as_json=options.json)
     except MeasuredError as error:
         raise BadInputError(str(error)) from None
     return SUCCESS if holds or not options.strict else FAILURE
+
+
+def _compare_file(path: Path | None, *, as_json: bool) -> bool:
+    """Print the comparison that suits the file's columns, and return whether it holds."""
+    if path is None:
+        return print_published_comparison(read_published(), as_json=as_json)
+    kind = recognize_kind(path, (MEMORY_READINGS, PUBLISHED_TIMES, MEASURED_RUNS))
+    if kind is MEMORY_READINGS:
+        return print_memory_comparison(read_memory_readings(path), as_json=as_json)
+    if kind is PUBLISHED_TIMES:
+        return print_published_comparison(read_published(path), as_json=as_json)
+    return _print_comparison(read_measured(path), as_json=as_json)
 
 
 def _print_comparison(runs: tuple[MeasuredRun, ...], *, as_json: bool) -> bool:

@@ -44,30 +44,31 @@ from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, Memo
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, MigrationTimings, PassRule, Profile, StopRule
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
-from hvgui.cluster.values.units import MIB, PAGE_BYTES, format_bytes, nanoseconds, one_line
+from hvgui.cluster.values.units import MIB, PAGE_BYTES, nanoseconds, one_line
 from hvgui.engine import run
 from hvgui.engine.metrics import migration_progress
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder, Silent, World
-from hvgui.exchange.files.csv_files import CsvTable, NotCsvError, NumberStyle, find_heading_row, heading_key, read_csv
-from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
-from hvgui.lab.messages.errors import LabError
+from hvgui.lab.batch.measurement_table import MeasuredError, MeasurementKind, MeasurementRow, read_rows
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-LARGEST_FILE_BYTES = 64 * MIB
-_REQUIRED_COLUMNS = ("run_id", "memory_mib", "downtime_limit_ms", "working_set_mib")
-_ALTERNATIVE_COLUMNS = (
+_NEEDED_NUMBERS = (
+    ("memory_mib",),
+    ("downtime_limit_ms",),
+    ("working_set_mib",),
     ("link_limit_MBps", "max_bandwidth_MBps"),
     ("dirty_rate_target_MBps", "dirty_rate_target_pages_per_s"),
 )
-_OPTIONAL_COLUMNS = (
-    *("pattern", "policy", "cap_s", "duplicate_pages", "ram_total_bytes", "status", "total_time_ms"),
-    *("transferred_bytes", "downtime_events_ms", "downtime_reported_ms", "dirty_sync_count"),
+_OPTIONAL_NUMBERS = (
+    *("cap_s", "duplicate_pages", "ram_total_bytes", "total_time_ms", "transferred_bytes"),
+    *("downtime_events_ms", "downtime_reported_ms", "dirty_sync_count"),
 )
-_COLUMN_BY_KEY = {
-    heading_key(name): name
-    for name in (*_REQUIRED_COLUMNS, *(name for either in _ALTERNATIVE_COLUMNS for name in either), *_OPTIONAL_COLUMNS)
-}
+MEASURED_RUNS = MeasurementKind(
+    "runs of live migrations",
+    needed=(("run_id",), *_NEEDED_NUMBERS),
+    optional=("pattern", "policy", "status", *_OPTIONAL_NUMBERS),
+    numbers=(*(name for either in _NEEDED_NUMBERS for name in either), *_OPTIONAL_NUMBERS),
+)
 _PATTERNS = {
     "": WritePattern.CYCLIC,
     "sequential": WritePattern.CYCLIC,
@@ -116,10 +117,6 @@ _QUANTILES = (("least", 0.0), ("p5", 0.05), ("median", 0.5), ("p95", 0.95), ("gr
 # Reading the file
 
 
-class MeasuredError(LabError):
-    """The file can't be used. The message names the file, the line and the column."""
-
-
 class MeasuredValues(msgspec.Struct, frozen=True):
     """The measured values of a migration. None: not in the file."""
 
@@ -152,82 +149,16 @@ class MeasuredRun(msgspec.Struct, frozen=True):
 
 def read_measured(path: Path) -> tuple[MeasuredRun, ...]:
     """Return all rows of a file. Raises MeasuredError."""
-    return tuple(_parse_runs(path, read_measurement_text(path)))
-
-
-def read_measurement_text(path: Path) -> str:
-    """Return the text of a file with measurements. Raises MeasuredError."""
-    try:
-        if path.is_dir():
-            raise MeasuredError(f"{path} is a folder, not a measurement file.")
-        if path.exists() and not path.is_file():
-            raise MeasuredError(f"{path} isn't a regular file.")
-        size = path.stat().st_size
-        if size > LARGEST_FILE_BYTES:
-            most = format_bytes(LARGEST_FILE_BYTES)
-            raise MeasuredError(f"{path} has {format_bytes(size)}. The maximum for measurements is {most}.")
-        content = path.read_bytes()
-    except (OSError, ValueError) as error:
-        reason = str(error)
-        if isinstance(error, OSError) and error.strerror:
-            reason = error.strerror
-        raise MeasuredError(f"Can't read {path}: {reason[:1].lower()}{reason[1:].rstrip('.')}.") from None
-    try:
-        return as_utf8(content).text
-    except DamagedTextError as error:
-        raise MeasuredError(f"Can't read {path}: {error}. Save the file as UTF-8.") from None
-
-
-def _parse_runs(path: Path, text: str) -> Iterator[MeasuredRun]:
-    try:
-        table = read_csv(text)
-    except NotCsvError as error:
-        raise MeasuredError(f"{path}, line {error.line}: this isn't CSV: {error}.") from None
-    if not table.rows:
-        raise MeasuredError(f"{path} is empty. Its first line must contain the column names.")
-    # Title rows may precede the headings. If no heading is recognized, the error says what the first row lacks.
-    first = find_heading_row([row.cells for row in table.rows], _COLUMN_BY_KEY) or 0
-    headings = _checked_headings(path, table.rows[first].line, table.rows[first].cells)
-    style = _number_style(table, headings, first)
-    if first + 1 == len(table.rows):
-        raise MeasuredError(f"{path} has column names but no measurements.")
-    for row in table.rows[first + 1 :]:
-        yield _Row(path, row.line, headings, row.cells, style).run()
-
-
-def _number_style(table: CsvTable, headings: list[str], first: int) -> NumberStyle:
-    """Detect the number format from the numeric columns."""
-    numeric_columns = [
-        place for place, heading in enumerate(headings) if heading in _COLUMN_BY_KEY.values() and heading != "run_id"
-    ]
-    cells = (row.cells[place] for row in table.rows[first + 1 :] for place in numeric_columns if place < len(row.cells))
-    return NumberStyle(cells, table.separator)
-
-
-def _checked_headings(path: Path, line: int, cells: list[str]) -> list[str]:
-    headings = [_COLUMN_BY_KEY.get(heading_key(cell), cell.strip()) for cell in cells]
-    for heading in headings:
-        if heading and headings.count(heading) > 1:
-            raise MeasuredError(f"{path}, line {line}: the column '{heading}' occurs twice.")
-    for needed in _REQUIRED_COLUMNS:
-        if needed not in headings:
-            raise MeasuredError(f"{path}, line {line}: the column '{needed}' is missing.")
-    for either in _ALTERNATIVE_COLUMNS:
-        if not any(heading in headings for heading in either):
-            names = " or ".join(f"'{heading}'" for heading in either)
-            raise MeasuredError(f"{path}, line {line}: the column {names} is missing.")
-    return headings
+    return tuple(_Row(row).run() for row in read_rows(path, MEASURED_RUNS))
 
 
 class _Row:
     """One row's cells by their columns."""
 
-    def __init__(self, path: Path, line: int, headings: list[str], cells: list[str], style: NumberStyle) -> None:
-        self._place = f"{path}, line {line}"
-        self._number_style = style
-        if len(cells) < len(headings) or any(cell.strip() for cell in cells[len(headings) :]):
-            raise MeasuredError(f"{self._place}: there are {len(cells)} values for {len(headings)} columns.")
-        self._cells = {heading: cell.strip() for heading, cell in zip(headings, cells, strict=False)}
+    def __init__(self, row: MeasurementRow) -> None:
+        self._place = row.place
+        self._number_style = row.number_style
+        self._cells = row.cells
 
     def run(self) -> MeasuredRun:
         """Return the row as a run. Raises MeasuredError."""
@@ -241,7 +172,7 @@ class _Row:
             raise MeasuredError(f"{self._place}: either 'link_limit_MBps' or 'max_bandwidth_MBps' is required.")
         zero_pages = self._number("duplicate_pages")
         return MeasuredRun(
-            run_id=one_line(self._cells["run_id"]),
+            run_id=one_line(self._cells.get("run_id", "")),
             memory_bytes=round(self._number("ram_total_bytes", least=1) or memory),
             zero_pages=None if zero_pages is None else round(zero_pages),
             link_bytes_per_second=link,

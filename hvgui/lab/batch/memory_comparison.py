@@ -1,11 +1,13 @@
 """Gives a simulated guest the demands of `memory_readings`, and compares its memory with what was read.
 
-The guest is alone on a node of Windows Server 2022 with memory to spare. Each demand holds until the next reading.
+The guest is alone on a node of Windows Server 2022 with memory to spare. Each demand holds until the next reading,
+but a steady reading after a long gap is compared at rest.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from math import ceil
 
 import msgspec
@@ -30,6 +32,8 @@ SHARE_WITHIN = 0.9
 """The comparison holds if this share of the compared readings is within the tolerance."""
 _NOTICED_SECONDS = 2
 """A demand begins this long before its reading, because a node only acts on one that it has seen twice."""
+LONG_GAP_SECONDS = 300
+"""Longer than the balloon's wait, so a demand may have changed and been met at any time since the last reading."""
 _GUEST = VmId(0)
 _WHY_NOT_COMPARED = {"static": "static memory", "limits unknown": "limits unknown"}
 """By phase."""
@@ -73,7 +77,9 @@ def compare_readings(readings: Sequence[MemoryReading]) -> list[ComparedReading]
         series.setdefault(key, []).append(reading)
     compared: list[ComparedReading] = []
     for of_one_guest in series.values():
-        compared += _compare_series(sorted(of_one_guest, key=lambda reading: reading.second))
+        in_order = sorted(of_one_guest, key=lambda reading: reading.second)
+        for part in _split_at_rest(in_order):
+            compared += _compare_series(part)
     return compared
 
 
@@ -87,6 +93,16 @@ def summarize_readings(rows: Sequence[ComparedReading]) -> MemorySummary:
     compared = sum(phase.compared for phase in phases)
     holds = compared > 0 and sum(phase.within for phase in phases) >= SHARE_WITHIN * compared
     return MemorySummary(phases, len(rows) - compared, holds)
+
+
+def _split_at_rest(readings: Sequence[MemoryReading]) -> list[list[MemoryReading]]:
+    """Begin a new part at each steady reading after a long gap, because the earlier ones say nothing about it."""
+    parts = [[readings[0]]]
+    for earlier, reading in pairwise(readings):
+        if reading.phase == STEADY and reading.second - earlier.second >= LONG_GAP_SECONDS:
+            parts.append([])
+        parts[-1].append(reading)
+    return parts
 
 
 def _compare_series(readings: Sequence[MemoryReading]) -> Iterator[ComparedReading]:

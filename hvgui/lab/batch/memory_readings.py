@@ -10,8 +10,8 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.files.csv_files import CsvRow, NotCsvError, NumberStyle, heading_key, read_csv
-from hvgui.lab.batch.measured_migrations import MeasuredError, read_measurement_text
+from hvgui.exchange.files.csv_files import NumberStyle
+from hvgui.lab.batch.measurement_table import MeasuredError, MeasurementKind, MeasurementRow, read_rows
 
 SHIPPED_READINGS = "measurements/published_memory.csv"
 STEADY = "steady"
@@ -25,7 +25,12 @@ _RANGE_OF_NUMBER = {
     "buffer_percent": (0, 2000),
     "second": (0, 31 * 86_400),
 }
-_COLUMNS = {heading_key(name): name for name in (*_RANGE_OF_NUMBER, "row", "vm", "series", "phase", "address")}
+MEMORY_READINGS = MeasurementKind(
+    "readings of Dynamic Memory",
+    needed=tuple((column,) for column in _NEEDED),
+    optional=("minimum_mb", "maximum_mb", "buffer_percent", "second", "row", "vm", "series", "phase", "address"),
+    numbers=tuple(_RANGE_OF_NUMBER),
+)
 
 
 class MemoryReading(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,38 +49,18 @@ class MemoryReading(msgspec.Struct, frozen=True, kw_only=True):
     address: str = ""
 
 
-def has_memory_readings(path: Path) -> bool:
-    """Return whether a file has a column that only these readings have. Raises MeasuredError."""
-    try:
-        rows = read_csv(read_measurement_text(path)).rows
-    except NotCsvError:
-        return False
-    return bool(rows) and any(_COLUMNS.get(heading_key(cell)) in _NEEDED for cell in rows[0].cells)
-
-
 def read_memory_readings(path: Path) -> tuple[MemoryReading, ...]:
-    """Return the rows of a file that `has_memory_readings`. Raises MeasuredError."""
-    table = read_csv(read_measurement_text(path))
-    heading, *rows = table.rows
-    columns = [_COLUMNS.get(heading_key(cell), "") for cell in heading.cells]
-    for needed in _NEEDED:
-        if needed not in columns:
-            raise MeasuredError(f"{path}, line {heading.line}: the column '{needed}' is missing.")
-    if not rows:
-        raise MeasuredError(f"{path} has column names but no measurements.")
-    cells = (pair for row in rows for pair in zip(columns, row.cells, strict=False))
-    style = NumberStyle((cell for column, cell in cells if column in _RANGE_OF_NUMBER), table.separator)
-    return tuple(_parse_reading(f"{path}, line {row.line}", columns, row, style) for row in rows)
+    """Return the rows of a file. Raises MeasuredError."""
+    return tuple(_parse_reading(row) for row in read_rows(path, MEMORY_READINGS))
 
 
-def _parse_reading(place: str, columns: list[str], row: CsvRow, style: NumberStyle) -> MemoryReading:
-    if len(row.cells) != len(columns):
-        raise MeasuredError(f"{place}: there are {len(row.cells)} values for {len(columns)} columns.")
+def _parse_reading(row: MeasurementRow) -> MemoryReading:
+    place = row.place
     values: dict[str, str | float] = {"row": f"line {row.line}"}
-    for column, cell in zip(columns, map(str.strip, row.cells), strict=True):
-        if cell and column in _RANGE_OF_NUMBER:
-            values[column] = _parse_number(place, column, cell, style)
-        elif cell and column:
+    for column, cell in row.cells.items():
+        if column in _RANGE_OF_NUMBER:
+            values[column] = _parse_number(place, column, cell, row.number_style)
+        else:
             values[column] = one_line(cell.lower() if column == "phase" else cell)
     needed_columns = (*_NEEDED, "second") if "series" in values else _NEEDED
     for needed in needed_columns:

@@ -12,15 +12,20 @@ from pathlib import Path
 
 import msgspec
 
-from hvgui.exchange.files.csv_files import CsvRow, NotCsvError, NumberStyle, heading_key, read_csv
-from hvgui.lab.batch.measured_migrations import MeasuredError, read_measurement_text
+from hvgui.exchange.files.csv_files import NumberStyle
+from hvgui.lab.batch.measurement_table import MeasuredError, MeasurementKind, MeasurementRow, read_rows
 from hvgui.shipped import shipped_file
 
 SHIPPED_ROWS = "measurements/published_hyper_v.csv"
 _NEEDED = ("id", "job", "quantity", "measured")
-_NUMBERS = ("measured", "link_gbit", "links", "vm_count", "memory_gb", "used_memory_gb", "disk_gb")
+_OPTIONAL_NUMBERS = ("link_gbit", "links", "vm_count", "memory_gb", "used_memory_gb", "disk_gb")
 _TEXTS = ("release", "transport", "activity", "file_system", "storage", "unit", "tuned_on", "storage_decides")
-_COLUMNS = {heading_key(name): name for name in (*_NEEDED, *_NUMBERS, *_TEXTS, "source", "note")}
+PUBLISHED_TIMES = MeasurementKind(
+    "times of Hyper-V's jobs",
+    needed=tuple((column,) for column in _NEEDED),
+    optional=(*_OPTIONAL_NUMBERS, *_TEXTS, "source", "note"),
+    numbers=("measured", *_OPTIONAL_NUMBERS),
+)
 _MAX_NUMBER = 1e9
 _FACTS = re.compile(r"\[(.*?)\]")
 
@@ -61,17 +66,8 @@ class PublishedRow(msgspec.Struct, frozen=True, kw_only=True):
         return {key: value for key, _, value in pairs}
 
 
-def has_published_rows(path: Path) -> bool:
-    """Return whether a file has these columns, rather than those of QEMU's runs. Raises MeasuredError."""
-    try:
-        rows = read_csv(read_measurement_text(path)).rows
-    except NotCsvError:
-        return False
-    return bool(rows) and {"job", "quantity"} <= {heading_key(cell) for cell in rows[0].cells}
-
-
 def read_published(path: Path | None = None) -> tuple[PublishedRow, ...]:
-    """Return the rows of a file that `has_published_rows`, or else the shipped ones. Raises MeasuredError."""
+    """Return the rows of a file, or else the shipped ones. Raises MeasuredError."""
     shipped = tuple(_read_rows(shipped_file(SHIPPED_ROWS)))
     if path is None:
         return shipped
@@ -85,31 +81,18 @@ def read_published(path: Path | None = None) -> tuple[PublishedRow, ...]:
 
 
 def _read_rows(path: Path) -> Iterator[PublishedRow]:
-    table = read_csv(read_measurement_text(path))
-    heading, *rows = table.rows
-    columns = [_COLUMNS.get(heading_key(cell), "") for cell in heading.cells]
-    for needed in _NEEDED:
-        if needed not in columns:
-            raise MeasuredError(f"{path}, line {heading.line}: the column '{needed}' is missing.")
-    if not rows:
-        raise MeasuredError(f"{path} has column names but no measurements.")
-    numbers = (cell for row in rows for column, cell in zip(columns, row.cells, strict=False) if column in _NUMBERS)
-    style = NumberStyle(numbers, table.separator)
-    for row in rows:
-        yield _parse_row(f"{path}, line {row.line}", columns, row, style)
+    for row in read_rows(path, PUBLISHED_TIMES):
+        yield _parse_row(row)
 
 
-def _parse_row(place: str, columns: list[str], row: CsvRow, style: NumberStyle) -> PublishedRow:
-    if len(row.cells) != len(columns):
-        raise MeasuredError(f"{place}: there are {len(row.cells)} values for {len(columns)} columns.")
-    cells = {column: cell.strip() for column, cell in zip(columns, row.cells, strict=True) if column and cell.strip()}
+def _parse_row(row: MeasurementRow) -> PublishedRow:
     for needed in _NEEDED:
-        if needed not in cells:
-            raise MeasuredError(f"{place}: '{needed}' is empty.")
-    values: dict[str, str | float] = dict(cells)
-    for column in _NUMBERS:
-        if column in cells:
-            values[column] = _parse_number(place, column, cells[column], style)
+        if needed not in row.cells:
+            raise MeasuredError(f"{row.place}: '{needed}' is empty.")
+    values: dict[str, str | float] = dict(row.cells)
+    for column in PUBLISHED_TIMES.numbers:
+        if column in row.cells:
+            values[column] = _parse_number(row.place, column, row.cells[column], row.number_style)
     return msgspec.convert(values, PublishedRow)
 
 

@@ -61,3 +61,38 @@ def test_runs_without_any_measurement_are_forecast(tmp_path: Path, capsys: pytes
     printed = capsys.readouterr().out
     assert "?/yes" in printed
     assert "Total time: no data to compare." in printed
+
+
+@pytest.mark.parametrize(
+    ("heads", "row", "key", "value"),
+    [
+        ("Assigned (MB);Demand (MB);Status", "2400,5;2000;OK", "assigned_mb", 2400.5),
+        ("id;job;quantity;measured", "X1;backup;duration;7,5", "measured", 7.5),
+        (HEADS.replace(",", ";"), "plain;256;125,5;300;0;0", "run_id", "plain"),
+    ],
+)
+def test_every_kind_is_read_as_a_spreadsheet_saves_it(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], heads: str, row: str, key: str, value: object
+) -> None:
+    path = tmp_path / "ours.csv"
+    path.write_text(f"Our readings\nJob;Monday\n\n{heads}\n{row};;\n", encoding="utf-16")
+    assert cli.main(["compare-measured", str(path), "--json"]) == 0
+    assert [compared[key] for compared in json.loads(capsys.readouterr().out)["rows"]] == [value]
+
+
+@pytest.mark.parametrize(
+    ("heads", "words"),
+    [
+        ("Id,MemoryAssigned,MemoryDemand", ("assigned_mb and demand_mb for", "id, job, quantity and", "run_id, mem")),
+        ("Id,assigned_mb,MemoryDemand", ("line 2: the column 'demand_mb' is missing.",)),
+        ("assigned_mb,demand_mb,Demand MB", ("line 2: the column 'demand_mb' occurs twice.",)),
+    ],
+)
+def test_error_names_the_columns_that_a_file_lacks(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], heads: str, words: tuple[str, ...]
+) -> None:
+    path = tmp_path / "ours.csv"
+    path.write_text(f"Our readings\n{heads}\n1,2400,2000\n")
+    assert cli.main(["compare-measured", str(path)]) == 2
+    (message,) = capsys.readouterr().err.splitlines()
+    assert [part for part in words if part not in message] == []

@@ -43,3 +43,13 @@ def test_series_is_simulated_in_order_of_time_whatever_was_read(tmp_path: Path, 
 def test_bad_reading_is_refused_in_one_line(tmp_path: Path, capsys, row: str) -> None:
     assert compare(tmp_path, HEADS, row) == 2
     assert len(capsys.readouterr().err.splitlines()) == 1
+
+
+@pytest.mark.parametrize(
+    ("second", "phase", "model_mb"), [(300, "steady", 2400), (299, "steady", 4800), (3600, "after a fall", 4800)]
+)
+def test_only_a_steady_reading_after_a_long_gap_is_at_rest(
+    tmp_path: Path, capsys, second: int, phase: str, model_mb: int
+) -> None:
+    compare(tmp_path, HEADS, "a,0,steady,4800,4000,", f"a,{second},{phase},2400,2000,")
+    assert [row["model_mb"] for row in json.loads(capsys.readouterr().out)["rows"]] == [4800, model_mb]
