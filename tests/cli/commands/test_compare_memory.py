@@ -19,7 +19,7 @@ def compare(tmp_path: Path, *lines: str) -> int:
     return cli.main(["compare-measured", str(path), "--json", "--strict"])
 
 
-def test_shipped_readings_give_the_counts_of_the_guide(capsys) -> None:
+def test_shipped_readings_give_the_figures_of_the_guide_and_the_readme(capsys) -> None:
     assert cli.main(["compare-measured", "published_memory.csv", "--json", "--strict"]) == 0
     output = json.loads(capsys.readouterr().out)
     assert all(row["source"] for row in output["rows"])
@@ -30,6 +30,9 @@ def test_shipped_readings_give_the_counts_of_the_guide(capsys) -> None:
     for count in output["summary"]["phases"]:
         assert f"| {count['phase'].capitalize()} | {count['within']} of {count['compared']} |" in guide
         assert f"{count['within']} of {count['compared']}" in text
+    errors = (row["model_mb"] / row["assigned_mb"] - 1 for row in output["rows"] if row["model_mb"])
+    readme = (Path(__file__).parents[3] / "README.md").read_text(encoding="utf-8")
+    assert f"one value is {100 * max(errors, key=abs):.0f} % too high" in readme
 
 
 def test_series_is_simulated_in_order_of_time_whatever_was_read(tmp_path: Path, capsys) -> None:

@@ -23,17 +23,18 @@ def compared(tmp_path: Path, capsys, *rows: str, options: tuple[str, ...] = ()):
 def _assert_readme_has_the_figures(rows: list[dict]) -> None:
     readme = (TOP / "README.md").read_text(encoding="utf-8")
     moves = [row for row in rows if row["job"] == "live migration"]
-    assert f"{len(moves)} published times and speeds" in readme
-    assert all(abs(row["ratio"] - 1) <= 0.25 for row in moves)
-    assert f"within 25 %, but the model was fitted to {sum(row['fitted'] for row in moves)} of them" in readme
+    assert f"to {sum(row['fitted'] for row in moves)} of the {len(moves)} published figures" in readme
+    worst = max((row["ratio"] for row in moves), key=lambda ratio: abs(ratio - 1))
+    assert f"One migration is {100 * (1 - worst):.0f} % too short" in readme
+    (drain,) = (row["ratio"] for row in rows if row["job"] == "drain")
+    assert f"a whole drain {100 * (drain - 1):.0f} % too long" in readme
 
-    disks = [row for row in rows if row["job"] == "create fixed disk"]
-    fitted = sum(row["fitted"] for row in disks)
-    assert f"{len(disks)} published times of fixed disks | It was fitted to {fitted}." in readme
-    assert f"up to {1 / min(row['ratio'] for row in disks):.0f} times too short" in readme
+    disks = [row["ratio"] for row in rows if row["job"] == "create fixed disk"]
+    assert f"a time is {1 / min(disks):.0f} times too short" in readme
 
-    first, second = (100 * (1 - row["ratio"]) for row in rows if row["job"] == "copy")
-    assert f"{first:.0f} and {second:.0f} % too short" in readme
+    copies = [row["ratio"] for row in rows if row["job"] == "copy"]
+    assert f"a file copy is {100 * (1 - min(copies)):.0f} % too short" in readme
+    assert f"to the only {len(copies)} published times" in readme
 
 
 @pytest.mark.thorough
