@@ -16,8 +16,9 @@ from pathlib import Path
 from pictures.context_menu import ContextMenuScene
 from pictures.create_lab import CreateLabScene
 from pictures.failures import FailureScene, IncidentScene, PoolScene
-from pictures.following import FollowingScene
+from pictures.following import ConfirmationScene, FollowingScene
 from pictures.four_dialogs import FourDialogsScene
+from pictures.imported_vm import ImportedVmScene
 from pictures.node import NodeScene
 from pictures.other_conditions import OtherConditionsScene
 from pictures.overview import OverviewScene
@@ -196,6 +197,7 @@ SCENES: tuple[type[Scene], ...] = (
     PoolScene,
     IncidentScene,
     VolumeScene,
+    ImportedVmScene,
     NodeScene,
     CreateLabScene,
     OverviewScene,
@@ -203,6 +205,7 @@ SCENES: tuple[type[Scene], ...] = (
     FourDialogsScene,
     OtherConditionsScene,
     TourScene,
+    ConfirmationScene,
     FollowingScene,
 )
 """The first one shows the start page, so no lab may have been opened before it."""

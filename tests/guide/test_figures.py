@@ -11,11 +11,13 @@ from hvgui.cluster.records.balancing import EVERY_SECONDS
 from hvgui.cluster.records.past_migrations import WITHIN_QUANTILE
 from hvgui.cluster.records.storage_pool import MAX_POOL_NODES, RETIRED_AFTER_SECONDS, USUAL_DRIVES
 from hvgui.cluster.records.windows_events import MAX_MESSAGE_CHARACTERS
+from hvgui.cluster.releases.profiles import PassRule
 from hvgui.cluster.results.maintenance_plan import RUNS
 from hvgui.cluster.rules.storage.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
 from hvgui.cluster.rules.storage.pool_capacity import ASSUMED_IOPS
 from hvgui.cluster.rules.storage.storage_access import USUAL_LATENCY_SECONDS
 from hvgui.cluster.rules.storage.volume_space import FULL, NEARLY_FULL
+from hvgui.cluster.rules.vms.dynamic_memory import BALLOON_BYTES_PER_SECOND, HOT_ADD_BYTES_PER_SECOND
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.procedures.nodes.shutdown import WINDOWS_SECONDS
 from hvgui.engine.storage.lost_access import REATTACH_SECONDS
@@ -27,6 +29,7 @@ from hvgui.exchange.tables import table
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT
 from hvgui.lab.workers.pacing import SLICE_SECONDS
+from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, MANUAL_START_SECONDS
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 
@@ -52,7 +55,15 @@ STATEMENTS = {
         f"gets {USUAL_DRIVES} SSDs per node",
     ),
     "size-a-cluster": (f"up to {lab_plan.MAX_VMS:,} of {table.MAX_VMS:,}",),
-    "runbook": (f"{SYSTEM_DRIVE_RESERVE_BYTES // GIB} GB more on a system drive",),
+    "real-clusters": (
+        f"{SYSTEM_DRIVE_RESERVE_BYTES // GIB} GB more on a system drive",
+        f"covers up to {MAX_STEPS_AT_ONCE} steps",
+    ),
+    "simulation": (
+        f"sent in an estimated {PassRule().blackout_target_seconds:g} s",
+        f"at an estimated {HOT_ADD_BYTES_PER_SECOND / MIB:g} MB a second",
+        f"takes it back at {BALLOON_BYTES_PER_SECOND / MIB:g} MB a second",
+    ),
     "plan-maintenance": (f"give or take {100 * USUAL_SPREAD:g} %", f"simulates the night {RUNS} times"),
     "measured-and-assumed": (f"{10 * WITHIN_QUANTILE:g} out of 10 past migrations",),
     "contributing": (f"slices of up to {1000 * SLICE_SECONDS:g} ms",),

@@ -101,7 +101,7 @@ def test_links_anchors_and_pictures_resolve_and_every_picture_is_used() -> None:
         assert sizes.pop(animation) < 2_000_000
     of_chapters = [sizes.pop(name) for name in list(sizes) if name.startswith("tour-")]
     assert sum(of_chapters) < 400_000
-    assert sum(sizes.values()) < 1_000_000
+    assert sum(sizes.values()) < 1_100_000
 
 
 def _list_titles(layout: Layout, depth: int = 0) -> Iterator[str]:
