@@ -26,7 +26,7 @@ class MeasurementKind(msgspec.Struct, frozen=True):
     """The columns of one kind of file."""
 
     subject: str
-    """What its rows are, for messages."""
+    """The name of its rows in messages."""
     needed: tuple[tuple[str, ...], ...]
     """Each column that the file must have, with its alternatives."""
     optional: tuple[str, ...]
