@@ -38,6 +38,8 @@ _PAUSED_CODES = tuple(float(code_of(phase)) for phase in (Phase.BLACKOUT, Phase.
 _COPYING_CODE = float(code_of(Phase.COPYING))
 _ENOUGH_ROWS = 60
 """With fewer points (at high speed), averages per pass are more accurate than lines between points."""
+_MIN_STEP_SECONDS = 1e-4
+"""Over a shorter time, the rounding of the bytes would show in their rate."""
 
 _Span = tuple[float, float] | None
 
@@ -91,6 +93,23 @@ class MigrationSeries:
     def stall_seconds(self) -> float:
         """How long the VM's video stream stalled because of it."""
         return self.result.stall_seconds if self.result is not None else 0.0
+
+    def sending_rate(self) -> Line:
+        """Return the bytes per second that it sends, as steps whose area is what was sent."""
+        times, sent = self.sent
+        if not len(times):
+            return EMPTY_LINE
+        if times[0] > self.start_seconds:
+            times = np.append(self.start_seconds, times)
+            sent = np.append(0.0, sent)
+        lengths = np.diff(times)
+        lasts = lengths > _MIN_STEP_SECONDS
+        rates = np.repeat(np.diff(sent)[lasts] / lengths[lasts], 2)
+        corners = np.column_stack((times[:-1][lasts], times[1:][lasts])).ravel()
+        line = np.append(times[0], corners), np.append(0.0, rates)
+        if self.has_ended:
+            return np.append(line[0], times[-1]), np.append(line[1], 0.0)
+        return line
 
     def shifted(self, by_seconds: float) -> MigrationSeries:
         """Return a copy of the series with another start time."""

@@ -95,10 +95,7 @@ def try_conditions(
 
 def _preview(world: World, route: MigrationRoute, seconds_after: float, pause: Pause) -> Preview:
     migration = route.migration
-    sent = ("node_sent_bytes_per_second", route.source)
-    question = PreviewQuestion(
-        (migration,), (sent,), min_seconds=0.0, seconds_after=seconds_after, migrating=migration.vm
-    )
+    question = PreviewQuestion((migration,), (), min_seconds=0.0, seconds_after=seconds_after, migrating=migration.vm)
     return preview(world.fork(), replace(question, max_points=_MAX_POINTS), pause)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -39,7 +38,6 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.painted import pass_chart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.measurements.history import history_of
-from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.steady_times import round_forecast
@@ -643,7 +641,7 @@ def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecor
     user.until(lambda: user.bridge.time_ns == nanoseconds(15.0))
     dialog.redraw()
     times, rates = dialog.graphs.network.curve("Memory changes").measured
-    assert max(np.diff(times).max(), np.diff(dialog.graphs.network.curves[0].measured[0]).max()) < 2.5
+    assert np.diff(times).max() < 2.5
     assert np.interp(8.0, times, rates) == pytest.approx(np.interp(8.0, expected_times, expected), rel=0.05)
     user.session.skip_to(nanoseconds(200.0))
     user.until(lambda: dialog.job.phase.is_over)
@@ -655,10 +653,9 @@ def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecor
     scene = dialog.job.scene()
     history = history_of(user.bridge)
     reopened = CourseBuilder(user.bridge).course_of(scene)
-    assert np.array_equal(network_curves(reopened, history, 0.0)[0].measured, sent)
-    unwatched = dataclasses.replace(reopened, sent_while_skipping=EMPTY_LINE)
-    times, rates = network_curves(unwatched, history, 0.0)[0].measured
-    assert times[rates > 0][-1] == pytest.approx(reopened.so_far.blackout[0], abs=2.0)
+    assert np.array_equal(network_curves(reopened, history, 0.0)[0].measured[1], sent[1])
+    times, rates = sent
+    assert times[rates > 0][-1] == pytest.approx(reopened.so_far.blackout[1], abs=0.1)
 
 
 @pytest.mark.thorough

@@ -84,8 +84,10 @@ class MigrationCharts(QWidget):
             return with_mark_in_legend(lines)
         return lines
 
-    def _describe_network(self, source: NodeId) -> None:
+    def _describe_network(self, source: NodeId, *, is_own_traffic: bool = False) -> None:
         words = "Data that {node} sends on all its networks: the migration, and the traffic of its VMs."
+        if is_own_traffic:
+            words = "Data that the migration sends from {node}, without the traffic of VMs."
         self.network.setToolTip(tr(words, node=node_name(self._bridge.cluster, source)))
 
     # The layout

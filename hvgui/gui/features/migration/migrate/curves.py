@@ -26,7 +26,6 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 
 _REFILL_SECONDS = 0.001
-_NEAR_SECONDS = 2.0
 
 
 def remaining_memory(course: MigrationCourse, history: GraphHistory, since_seconds: float) -> Curve:
@@ -84,30 +83,33 @@ def _handover(course: MigrationCourse, cluster: Cluster) -> tuple[float, float]:
 
 
 def network_curves(course: MigrationCourse, history: GraphHistory, since_seconds: float) -> list[Curve]:
-    """Return what the source node sends and, for a live migration, how fast the guest changes its memory."""
+    """Return what a live migration sends, and how fast the guest changes its memory.
+
+    The other kinds send nothing between the nodes, so they show all that the source node sends.
+    """
     scene = course.scene
+    if scene.kind is TaskKind.LIVE_MIGRATION:
+        return [_own_traffic(course, since_seconds, history.now_seconds), _memory_changes(course, history)]
     times, _, _, sent, _ = history.node_series(scene.source, since_seconds)
     if len(course.sent_while_skipping[0]):
         times, sent = history.up_to_now(*merged((times, sent), course.sent_while_skipping))
-    if course.so_far is not None and course.so_far.has_ended:
-        times, sent = _with_end_of_copying((times, sent), course.so_far)
     sent_metric, _ = metrics_of(scene.vm.id, scene.source)
-    curves = [Curve(tr("Sent"), ColorRole.MAIN, (times, sent), course.previewed(sent_metric), filled=True)]
-    if scene.kind is TaskKind.LIVE_MIGRATION:
-        curves.append(_memory_changes(course, history))
-    return curves
+    return [
+        Curve(tr("All that its node sends"), ColorRole.MAIN, (times, sent), course.previewed(sent_metric), filled=True)
+    ]
 
 
-def _with_end_of_copying(sent: Line, series: MigrationSeries) -> Line:
-    """Add the end of the last pass if a skip has left no sample there, or the rate would seem to drop earlier."""
-    passes = [span for span in series.passes if span.end_seconds > span.start_seconds]
-    if not passes:
-        return sent
-    last = passes[-1]
-    times, _ = sent
-    if ((times > last.end_seconds - _NEAR_SECONDS) & (times <= last.end_seconds)).any():
-        return sent
-    return merged(sent, _point(last.end_seconds, last.sent_bytes / (last.end_seconds - last.start_seconds)))
+def _own_traffic(course: MigrationCourse, since_seconds: float, now_seconds: float) -> Curve:
+    dashed = EMPTY_LINE if course.ahead is None else course.ahead.sending_rate()
+    if course.so_far is None:
+        solid = _joined(_point(since_seconds, 0.0), _point(now_seconds, 0.0))
+        return Curve(tr("Migration"), ColorRole.MAIN, solid, dashed, filled=True, figure="")
+    start_seconds = course.so_far.start_seconds
+    solid = _joined(_point(min(since_seconds, start_seconds), 0.0), course.so_far.sending_rate())
+    if course.so_far.has_ended:
+        solid = _joined(solid, _point(max(now_seconds, course.so_far.end_seconds), 0.0))
+    figure = "" if course.so_far.has_ended else None
+    return Curve(tr("Migration"), ColorRole.MAIN, solid, dashed, filled=True, figure=figure)
 
 
 def _memory_changes(course: MigrationCourse, history: GraphHistory) -> Curve:

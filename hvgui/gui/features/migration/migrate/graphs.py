@@ -147,7 +147,7 @@ class MigrationGraphs(MigrationCharts):
         if self.network.isHidden() and self.buffer.isHidden():
             return
         unlabeled_blackout = tuple(replace(band, label="") for band in curves.shaded_blackout(course))
-        self._describe_network(scene.source)
+        self._describe_network(scene.source, is_own_traffic=scene.kind is TaskKind.LIVE_MIGRATION)
         network = curves.network_curves(course, self._history, span.since_seconds)
         self._draw(self.network, network, span, unlabeled_blackout)
         if (video := scene.vm.clients.video) is not None:

@@ -107,7 +107,7 @@ def _give_reason(vm: str, forecast: ExperimentForecast, result: MigrationResult)
         return _explain_long_blackout(vm, result, cause)
     if cause:
         return tr("A faster network wouldn't help: {cause}.", cause=cause)
-    return tr("Little enough memory would be left for a short blackout.")
+    return tr("The blackout would be short.")
 
 
 def _explain_long_blackout(vm: str, result: MigrationResult, cause: str) -> str:

@@ -23,7 +23,6 @@ from hvgui.gui.graphs.axes import Clock, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart, until_moment
 from hvgui.gui.graphs.migration_drawing import pause_bands, stall_bands
-from hvgui.gui.graphs.migration_scene import metrics_of
 from hvgui.gui.graphs.painted.pass_chart import PassBar, bars_of
 from hvgui.gui.graphs.plotting.plot import Drawing, ShadedBand
 from hvgui.gui.measurements.migration_series import MigrationSeries, series_of_ended
@@ -63,10 +62,10 @@ class _Run:
     def memory_changes(self) -> Line:
         return self._progress_line([progress.dirty_bytes_per_second for progress in self.forecast.preview.progress])
 
-    def sent(self, route: MigrationRoute) -> Line:
-        preview = self.forecast.preview
-        metric, _ = metrics_of(route.migration.vm, route.source)
-        return preview.seconds, preview.values[metric]
+    def sent(self) -> Line:
+        if self.series is not None:
+            return self.series.sending_rate()
+        return self._progress_line([progress.link_bytes_per_second for progress in self.forecast.preview.progress])
 
     def _progress_line(self, values: Sequence[float]) -> Line:
         preview = self.forecast.preview
@@ -105,7 +104,7 @@ class ExperimentGraphs(MigrationCharts):
         vm = cluster.vms[route.migration.vm]
         self._fit_to(is_live=True, has_video=vm.clients.video is not None)
         self._mark_as_assumed(is_assumed=rests_on_stand_in(cluster, vm, Input.VM_MEMORY))
-        self._describe_network(route.source)
+        self._describe_network(route.source, is_own_traffic=True)
         conditions = forecast.trial.conditions
         runs = [_make_run(forecast, route.real, cluster.profile.timings)]
         if forecast is not real:
@@ -115,7 +114,7 @@ class ExperimentGraphs(MigrationCharts):
         _, self._until_seconds = steady_span(0.0, max(run.seconds for run in runs))
         self._draw_passes(vm, runs)
         self._draw_memory(vm, runs)
-        self._draw_network(route, runs)
+        self._draw_network(runs)
         if vm.clients.video is not None:
             self._draw_buffer(vm.clients.video.buffer_seconds, runs)
 
@@ -149,8 +148,8 @@ class ExperimentGraphs(MigrationCharts):
             blackout = tuple(label_blackout(self._steady, vm.id, band, tried.series) for band in blackout)
         self._draw(self.memory, curves, (*shaded_setup(tried.series), *blackout))
 
-    def _draw_network(self, route: MigrationRoute, runs: list[_Run]) -> None:
-        curves = _compare(runs, ColorRole.MAIN, lambda run: until_moment(run.sent(route), self._until_seconds))
+    def _draw_network(self, runs: list[_Run]) -> None:
+        curves = _compare(runs, ColorRole.MAIN, lambda run: until_moment(run.sent(), self._until_seconds))
         changes = runs[0].memory_changes()
         curves.append(Curve(tr("Memory changes"), ColorRole.SECOND, forecast=changes, keeps_forecast=True))
         self._draw(self.network, curves, tuple(replace(band, label="") for band in _shade_blackout(runs[0])))
