@@ -25,6 +25,7 @@ from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.lab.forecasts.finding_remarks import risks_beyond_lab, risks_of_rehearsed_moves
+from hvgui.lab.forecasts.job_caveats import loses_stored_data
 from hvgui.requests.core.problems import blockers
 
 _ALREADY_SO_CODES = ("nothing-to-do", "nothing-to-merge", "same-place")
@@ -60,6 +61,9 @@ def _with_color(job: Job[Any], brief: Brief) -> Brief:
     if harm is None:
         if is_draft and _has_nothing_to_do(job.draft, brief):
             return replace(brief, rating=NEUTRAL)
+        if is_draft and not job.draft.obstacle and any(map(loses_stored_data, job.draft.problems)):
+            # That needs no forecast, and Enter mustn't send it meanwhile.
+            return rated(brief, Harm(loses_data=True))
         if is_draft and brief.rating is Rating.GOOD:
             brief = replace(brief, rating=Rating.UNKNOWN)
         return with_redundancy_second(with_matching_figures(brief))
