@@ -55,6 +55,10 @@ class GroupedDetail(Detail, frozen=True):
     """The lines that begin a group."""
 
 
+class ScreenDetail(Detail, frozen=True):
+    """A detail that is worth a look on screen, and would only lengthen a copied result."""
+
+
 class Figure(msgspec.Struct, frozen=True, gc=False):
     """A large number beside the sentence of an answer, such as `17 s` above `in all`."""
 

@@ -172,6 +172,14 @@ def checked_detail(conditions: Iterable[CheckedCondition]) -> Detail:
     return GroupedDetail(WHAT_WAS_CHECKED, tuple(lines), frozenset(lines_by_heading))
 
 
+def without_passed_checks(detail: Detail) -> Detail:
+    """Return a detail without the last group of `checked_detail`, which lists what was passed."""
+    heading = _HEADINGS[ConditionState.PASSED]
+    if not isinstance(detail, GroupedDetail) or heading not in detail.headings:
+        return detail
+    return GroupedDetail(detail.link, detail.lines[: detail.lines.index(heading)], detail.headings - {heading})
+
+
 def _grouped(conditions: Sequence[CheckedCondition]) -> dict[str, list[str]]:
     """Return the lines by their heading. A reason that leaves many conditions unknown becomes a heading of its own."""
     reason_counts = Counter(checked.why for checked in conditions if checked.why)

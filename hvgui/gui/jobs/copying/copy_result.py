@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QToolTip, QWidget
 
-from hvgui.cluster.results.brief import PENDING, Brief, as_sentence
+from hvgui.cluster.results.brief import PENDING, Brief, ScreenDetail, as_sentence
 from hvgui.exchange.files.csv_files import escape_lines
 from hvgui.gui.graphs.exporting.export import Sheet, copy_sheet
 from hvgui.gui.jobs.copying.chosen_settings import list_chosen_settings
@@ -20,6 +20,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView, detail_text
 from hvgui.gui.widgets.controls import Button, enable_unless, popup_menu
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
+from hvgui.requests.conditions.checked import without_passed_checks
 from hvgui.requests.core.request import Request
 
 _MAX_TITLES = 2
@@ -35,6 +36,8 @@ class ResultCaption(NamedTuple):
     """Sentences that say whether it's a forecast, a simulation or a measurement."""
     settings: tuple[str, ...]
     """A sentence for each VM."""
+    outcome: tuple[str, ...] = ()
+    """Lines that only the text needs, because the picture shows them."""
 
 
 def caption_result(job: Job[Any], dialog_title: str) -> ResultCaption:
@@ -85,9 +88,11 @@ def result_sheet(caption: ResultCaption, answer: AnswerView) -> Sheet:
 
 
 def result_text(caption: ResultCaption, answer: AnswerView) -> str:
-    """Return the settings, the answer, and what the links below the answer would show."""
+    """Return the settings, the answer, and those of its details that a reader of a ticket needs."""
     paragraphs = [[caption.title, caption.origin, *caption.settings], [*_answer_lines(answer.brief), *_doubts(answer)]]
-    paragraphs += [[tr(detail.link), detail_text(detail)] for detail in answer.brief.details]
+    paragraphs.append(list(caption.outcome))
+    details = (without_passed_checks(detail) for detail in answer.brief.details if not isinstance(detail, ScreenDetail))
+    paragraphs += [[tr(detail.link), detail_text(detail)] for detail in details if detail.lines]
     text = "\n\n".join("\n".join(lines) for lines in paragraphs if lines)
     return escape_lines(text) + "\n"
 

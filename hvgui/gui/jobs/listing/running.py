@@ -141,8 +141,8 @@ def _of_tasks(
 ) -> RunningJob:
     first = tasks[0]
     subject = counted(count, "{count} VM", "{count} VMs")
-    if count == 1:
-        subject = view.bridge.task_log.vm_name_of(first)
+    if count == len(tasks) <= _MAX_ALIKE:
+        subject = ", ".join(view.bridge.task_log.vm_name_of(task) for task in tasks)
     if began_ns is None:
         began_ns = view.bridge.task_log.first_of_job(first).asked_ns
     end_ns = job_clock_of(view.bridge).end_ns(task.id for task in tasks)

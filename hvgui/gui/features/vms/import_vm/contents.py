@@ -85,8 +85,8 @@ def vm_summary(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
     elif not files_bytes(vm):
         disks = counted(len(vm.disks), "{count} empty disk", "{count} empty disks")
     else:
-        count = counted(len(vm.disks), "{count} disk", "{count} disks")
-        disks = tr("{disks} of {size}", disks=count, size=format_bytes(files_bytes(vm)))
+        size = format_bytes(files_bytes(vm))
+        disks = counted(len(vm.disks), "{count} disk of {size}", "{count} disks, {size} in all", size=size)
     return f"{_hardware(vm, cluster)}, {disks}"
 
 

@@ -13,11 +13,12 @@ from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.vms.import_vm.answer import answer_of, destination_text, subject_text
 from hvgui.gui.features.vms.import_vm.form import ImportForm
 from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
-from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy
+from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy, list_new_ids
 from hvgui.gui.features.vms.import_vm.job import ImportDraft, ImportJob, PlaceFix
 from hvgui.gui.features.vms.import_vm.screen import GuestScreen, ScreenView, original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
 from hvgui.gui.jobs.backends.backend import ButtonState
+from hvgui.gui.jobs.copying.copy_result import ResultCaption
 from hvgui.gui.jobs.dialogs.button_row import show_button_state
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.part import JobPart
@@ -148,6 +149,9 @@ class ImportDialog(JobDialog[ImportJob]):
 
     def draft_brief(self) -> Brief:
         return answer_of(self.job)
+
+    def result_caption(self) -> ResultCaption:
+        return super().result_caption()._replace(outcome=tuple(list_new_ids(self.job)))
 
     def draw(self) -> None:
         self.graphs.draw()

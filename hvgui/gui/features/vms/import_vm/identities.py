@@ -370,6 +370,15 @@ class ShownCopy:
         return is_imported(self._cluster) or not self._job.backend.is_simulated
 
 
+def list_new_ids(job: ImportJob) -> Iterator[str]:
+    """Yield a sentence for each new VM with the IDs that it has got or will get, as far as they are known."""
+    for number in range(len(job.new_vms or job.draft.plan.copies)):
+        pair = ShownCopy(job, number).pair()
+        new_rows = (row for row in pair.rows if row.new and row.change in (IdChange.NEW, IdChange.COMING))
+        if ids := "; ".join(f"{row.caption} {row.new}" for row in new_rows):
+            yield tr("New IDs of {vm}: {ids}.", vm=pair.copy.name, ids=ids)
+
+
 def _card_of(cluster: Cluster, vm: VirtualMachine) -> IdCard:
     look = look_of(cluster, vm_ref(vm.id))
     if look.remark:
