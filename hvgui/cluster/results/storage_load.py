@@ -10,8 +10,9 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
+from hvgui.cluster.results.devices import Device, DeviceKind
 from hvgui.cluster.results.metrics import BusyDevice, Column, DiskActivity
-from hvgui.cluster.values.ids import NodeId, SanId, VmId
+from hvgui.cluster.values.ids import SanId, VmId
 
 _RANGE_FACTOR = 4.0
 """By how much the wait that jobs add may be off, either way. See `engine.physics.job_queues`."""
@@ -32,8 +33,8 @@ class StorageLoad(NamedTuple):
     has_other_vms: bool
     slowed_vm_bits: int
     """A bit for the ID of each VM that shares a busy device with the job. Sets would take far more memory."""
-    limiting_node: NodeId | None
-    """The node whose path or link the job fills."""
+    read_bytes_per_second: float = 0.0
+    """The part of the job's traffic with which it reads an original."""
 
     @property
     def bytes_per_second(self) -> float:
@@ -49,11 +50,12 @@ class LoadSeries(msgspec.Struct, frozen=True, eq=False, dict=True):
 
     @cached_property
     def traffic(self) -> Column:
-        """The bytes per second in three rows: of guests, of other jobs, and of the job."""
+        """The bytes per second in four rows: of guests, of other jobs, and what the job reads and writes."""
         guests = [load.guest_bytes_per_second for load in self.loads]
         other_jobs = [load.other_job_bytes_per_second for load in self.loads]
-        job = [load.job_bytes_per_second for load in self.loads]
-        return np.array([guests, other_jobs, job])
+        reads = [load.read_bytes_per_second for load in self.loads]
+        writes = [load.job_bytes_per_second - load.read_bytes_per_second for load in self.loads]
+        return np.array([guests, other_jobs, reads, writes])
 
     @cached_property
     def max_bytes_per_second(self) -> float:
@@ -89,6 +91,8 @@ def read_storage_load(disks: DiskActivity, san: SanId, own_vms: Collection[VmId]
     task_vms = own_vms if is_running else ()
     job_rates = disks.job_bytes_per_second.get(san, {})
     devices = _kept_busy_by(disks, task_vms)
+    tasks = (task for vm, task in disks.task_routes.items() if vm in task_vms)
+    storage = Device(DeviceKind.SAN, number=san)
 
     is_there = (disks.lun_san == san)[disks.entry_lun]
     is_other = is_there & _is_of_other_vm(disks, own_vms)
@@ -106,7 +110,7 @@ def read_storage_load(disks: DiskActivity, san: SanId, own_vms: Collection[VmId]
         range_seconds=_estimate_range(usual_seconds, added_seconds),
         has_other_vms=bool(len(routes)),
         slowed_vm_bits=_pack_bits(disks.entry_vm[is_slowed]),
-        limiting_node=next((device.node for device in devices if device.is_full), None),
+        read_bytes_per_second=sum(task.bytes_per_second for task in tasks if task.source == storage),
     )
 
 

@@ -83,13 +83,20 @@ def band_color(role: ColorRole, *, strong: bool = True, wide: bool = False) -> Q
     return color
 
 
-def stack_color(role: ColorRole, place: int, hue: int | None = None) -> QColor:
+def range_color(role: ColorRole) -> QColor:
+    """Return the translucent color of the band between the ends of a range."""
+    color = line_color(role)
+    color.setAlpha(48)
+    return color
+
+
+def stack_color(role: ColorRole, place: int, hue: int | None = None, *, is_forecast: bool = False) -> QColor:
     """Return the opaque color of an area in a stack.
 
     Without one of the `HUES`, the main area is strong, and the others have alternating pale shades.
     """
     if hue is not None:
-        return pale(QColor(HUES[hue][colors().is_dark]), 0.5)
+        return pale(QColor(HUES[hue][colors().is_dark]), 0.2 if is_forecast else 0.5)
     if role is ColorRole.MAIN:
         return line_color(role)
     color = line_color(role if role is ColorRole.LIMIT else ColorRole.MAIN)

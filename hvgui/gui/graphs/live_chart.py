@@ -19,7 +19,7 @@ from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import AxisOrigin, Clock, Quantity, Ticks
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.chart_parts.readout import LineReading
-from hvgui.gui.graphs.colors import ColorRole, line_color
+from hvgui.gui.graphs.colors import ColorRole, line_color, range_color
 from hvgui.gui.graphs.plotting.curve_item import LevelItem, MomentItem
 from hvgui.gui.graphs.plotting.label_placement import LabelPlacer
 from hvgui.gui.graphs.plotting.plot import (
@@ -45,7 +45,6 @@ _NEW_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
 """A new lab has little history, so the axis grows with it in steps instead of being mostly empty."""
 _MIN_SECONDS_AFTER = 60.0
 _ROOM_AHEAD = 0.06
-_BAND_ALPHA = 48
 _SAMPLE_SECONDS = 1.0
 _JUMP_SHARE = 0.5
 """A rate that changes by more than this share between two distant samples is drawn as a jump."""
@@ -81,6 +80,8 @@ class Curve:
     stepped: bool = False
     stacked: bool = False
     """An area on top of the stacked curves before it. See `stack_color` for its color."""
+    fills_forecast: bool = False
+    """Whether the forecast of a stacked curve is a lighter area, instead of a dashed line."""
     hue: int | None = None
     hatched: bool = False
     """A hatched area of this height on top of the first curve, such as a memory balloon."""
@@ -91,6 +92,10 @@ class Curve:
     edge_labels: tuple[str, ...] = ()
     writes_edge_labels: bool = True
     """False for a band whose edges have no foot. Only the readout names them then."""
+    is_band: bool = False
+    """True for a curve without lines, which only gives the band of another one its entry in the legend."""
+    figure: str | None = None
+    """What the legend says after its name, in place of its last value."""
 
     def with_range(self, start_seconds: float, time_range: TimeRange) -> Curve:
         """Return the curve with a band: its forecast, which begins at that moment, run faster and slower."""
@@ -212,7 +217,7 @@ class LiveChart(Chart):
 
         A forecast gets its own entry if it has a name or nothing was measured yet. An unnamed curve gets none.
         """
-        measured = [self._figure_of(curve.measured) for curve in self.curves]
+        measured = [self._figure_of(curve.measured) if curve.figure is None else curve.figure for curve in self.curves]
         forecast: list[str | None] = []
         for curve, ahead in zip(self.curves, drawing.lines[len(self.curves) :], strict=True):
             has_entry = bool(len(ahead[0])) and bool(curve.forecast_name or (curve.name and not len(curve.measured[0])))
@@ -338,10 +343,14 @@ def _styles(curves: tuple[Curve, ...]) -> tuple[LineStyle, ...]:
                 stacked=curve.stacked,
                 hatched=curve.hatched,
                 hue=curve.hue,
+                is_band=curve.is_band,
             )
         )
         name = curve.forecast_name or _forecast_name(curve)
-        forecast.append(LineStyle(name, curve.role, dashed=True, hatched=curve.hatched, stepped=curve.stepped))
+        style = LineStyle(name, curve.role, dashed=True, hatched=curve.hatched, stepped=curve.stepped)
+        if curve.fills_forecast:
+            style = replace(style, stacked=True, hue=curve.hue)
+        forecast.append(style)
     return (*measured, *forecast)
 
 
@@ -506,10 +515,8 @@ class _LivePlot(Plot):
         self._band.setVisible(curve is not None)
         if curve is None:
             return
-        color = line_color(curve.role)
-        color.setAlpha(_BAND_ALPHA)
         self._band.setPath(_area_between(*curve.edges))
-        self._band.setBrush(color)
+        self._band.setBrush(range_color(curve.role))
         start, end, _ = self._range
         # A label stands at the foot of its edge, and elsewhere it would mislead.
         has_labels = not is_zoomed or all(start <= _foot_seconds(edge) <= end for edge in curve.edges)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
@@ -34,6 +35,13 @@ class CheckedRequest(NamedTuple):
 
     request: Request
     problems: tuple[Problem, ...]
+
+
+class Alternative(NamedTuple):
+    """Another choice in a form: the remedy that makes it, and what the form then asks for."""
+
+    fix: Fix
+    requests: tuple[Request, ...]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -129,6 +137,11 @@ class Draft:
                 if problem.code == code:
                     return fix_for(cluster, request, problem)
         return None
+
+    def alternatives(self, cluster: Cluster) -> Iterator[Alternative | None]:
+        """Yield other choices that may spare the disks of other VMs, the likeliest first. None is a pause."""
+        del cluster
+        yield from ()
 
     def fix_of_health(self, cluster: Cluster, brief: Brief, report: HealthReport | None) -> Fix | None:
         """Return Health's remedy for the finding that an answer leads with, because its button stands beside that."""

@@ -258,6 +258,10 @@ class Job(QObject, Generic[D]):
         """Return the sentence on how long other VMs have waited during a real step. Empty: it wasn't measured."""
         return ""
 
+    def describe_real_effect(self) -> str:
+        """Return what is different now that its real step is done, according to the readings."""
+        return ""
+
     def harm_since_sent(self) -> Harm | None:
         """Return what the job has done to VMs, and still will. None: only the readings of a real cluster can tell."""
         return self.sent_harm.current() if self.backend.is_simulated else None
@@ -390,6 +394,8 @@ class Job(QObject, Generic[D]):
     def begin(self, draft: D) -> None:
         """Leave the draft behind. The backend calls this as it sends the requests."""
         self.sent_harm.begin(self.harm() if draft is self.draft else None)
+        if draft is self.draft and self.forecast.preview is not None:
+            self.readings.foreseen_route = self.forecast.preview.routes.typical
         self.draft = draft
         self.sent_commands = draft.commands(self.cluster)
         self.parts = JobParts(part_of_request(request, self.cluster) for request in draft.requests)

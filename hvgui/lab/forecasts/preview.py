@@ -19,6 +19,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.harm import Harm
+from hvgui.cluster.results.job_route import JobRoute, RouteSeries, read_job_route
 from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, MigrationProgress
 from hvgui.cluster.results.storage_load import LoadSeries, StorageLoad, read_storage_load
 from hvgui.cluster.results.time_range import TimeRange
@@ -36,7 +37,6 @@ from hvgui.engine.metrics import (
     node_sent_rates,
     sample_memory_demand,
     storage_sample,
-    task_traffic,
 )
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
@@ -72,7 +72,7 @@ class BytesLeft(msgspec.Struct, frozen=True):
 
 
 class TaskTraffic(msgspec.Struct, frozen=True):
-    """The bytes per second that the same tasks as in `BytesLeft` take of the storage."""
+    """The bytes per second that the same tasks as in `BytesLeft` take of the storage. It adds `Preview.routes`."""
 
 
 class SanTraffic(msgspec.Struct, frozen=True):
@@ -174,6 +174,8 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     """What happens to VMs until five minutes after the requests are complete. None: it wasn't asked."""
     storage_loads: dict[SanId, LoadSeries] = {}
     """The load of each SAN whose `SanTraffic` was asked for."""
+    routes: RouteSeries = RouteSeries()
+    """The route of the job at each point, if its `TaskTraffic` was asked for."""
 
 
 _SINGLE_COLUMNS: dict[str, Callable[[World], Column]] = {
@@ -233,6 +235,7 @@ class _Recording(Recorder):
         self.times_ns: list[int] = []
         self.rows: list[list[float]] = []
         self.loads: dict[SanId, list[StorageLoad]] = {}
+        self.routes: list[JobRoute | None] = []
         self.migration: Task | None = None
         self.progress: list[MigrationProgress] = []
         self.phases: list[tuple[Phase, int]] = []
@@ -268,6 +271,7 @@ class _Recording(Recorder):
             self.times_ns = self.times_ns[::2]
             self.rows = self.rows[::2]
             self.loads = {san: loads[::2] for san, loads in self.loads.items()}
+            self.routes = self.routes[::2]
             self._stride *= 2
 
     def add_point(self, world: World) -> None:
@@ -291,9 +295,10 @@ class _Recording(Recorder):
     def _bytes_left(self, world: World) -> float:
         return sum(bytes_left(world, task.id) for task in self._own_tasks(world))
 
-    def _storage_traffic(self, world: World) -> float:
+    def _note_route(self, world: World, moment: _SampledMoment) -> float:
         vms = {task.vm for task in self._own_tasks(world)}
-        return sum(rate for vm, rate in task_traffic(world).items() if vm in vms)
+        self.routes.append(read_job_route(moment.disks, vms))
+        return sum(rate for vm, rate in moment.disks.task_bytes_per_second.items() if vm in vms)
 
     def _note_load(self, world: World, moment: _SampledMoment, san: SanId) -> StorageLoad:
         own_vms = self._vms.union(task.vm for task in self._own_tasks(world))
@@ -305,7 +310,7 @@ class _Recording(Recorder):
         if isinstance(metric, BytesLeft):
             return self._bytes_left(world)
         if isinstance(metric, TaskTraffic):
-            return self._storage_traffic(world)
+            return self._note_route(world, moment)
         return self._note_load(world, moment, metric.san).job_bytes_per_second
 
     def _value(self, world: World, moment: _SampledMoment, metric: Metric) -> float:
@@ -524,6 +529,7 @@ class _RecordedTrial:
             time_range=time_range,
             migrations=migrations,
             storage_loads={san: LoadSeries(seconds, loads) for san, loads in recording.loads.items()},
+            routes=RouteSeries(seconds[: len(recording.routes)], recording.routes),
         )
 
     def find_harm(self) -> Harm | None:

@@ -10,6 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.storage.neighbors import lun_of
 from hvgui.cluster.rules.storage.new_files import folder_on_drive, new_root
 from hvgui.cluster.rules.storage.node_drives import drives_of
 from hvgui.cluster.rules.storage.storage_access import Access, has_failed, lun_access, lun_is_online, volume_access
@@ -25,10 +26,13 @@ from hvgui.cluster.rules.storage.volume_space import (
     reserved_bytes,
 )
 from hvgui.cluster.values.calendar import span_text
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.checks.space_checks import low_reserve_text
 from hvgui.requests.core.problems import FILLS_VOLUME, Problem, Severity
+
+_MAX_OTHER_STORAGES = 3
+"""Each that is tried as a cure costs a forecast."""
 
 
 class VolumeOption(msgspec.Struct, frozen=True):
@@ -250,6 +254,21 @@ def better_option(options: Sequence[VolumeOption], place: StoragePlace) -> Volum
         if current is None or current.obstacle or option.rating.rank < current.rating.rank:
             return option
     return None
+
+
+def options_on_other_storage(
+    cluster: Cluster, options: Sequence[VolumeOption], place: StoragePlace | None
+) -> list[VolumeOption]:
+    """Return the best volume without trouble of each other SAN or pool, from sorted options."""
+    own_lun = lun_of(cluster, place)
+    by_san: dict[SanId, VolumeOption] = {}
+    for option in options:
+        lun = lun_of(cluster, option.place)
+        if lun is None or option.place.volume is None or option.rating is not Rating.GOOD:
+            continue
+        if own_lun is None or lun.san != own_lun.san:
+            by_san.setdefault(lun.san, option)
+    return list(by_san.values())[:_MAX_OTHER_STORAGES]
 
 
 def _rank(option: VolumeOption) -> tuple[int, ...]:

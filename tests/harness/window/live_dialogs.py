@@ -36,8 +36,11 @@ def chart_of(dialog, view=""):
     """Return the large graph of a job, after a click on one of its views."""
     graph = dialog.findChild(JobGraph)
     dialog.redraw()
-    if view:
+    if view in graph.buttons:
         graph.buttons[view].click()
+    elif view:
+        graph.select_view(view)  # It's the only one so far, or has a card.
+        assert graph.view.name == view
     return graph.chart
 
 

@@ -284,6 +284,8 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     admin.finish(RealStepKind.ADD_DISK)
     assert len(followed.cluster.vms[other.vm].disks) == count + 1
     assert dialog.banner.words.text().startswith("Done: Add a disk to WEB02.") and dialog.form.steps.isVisible()
+    assert dialog.brief().outcome.startswith("WEB02 has 100 GB more, at SCSI")
+    assert [figure.label for figure in dialog.brief().figures] == ["until confirmed"]
     dialog.buttons.again.click()
     dialog.redraw()
     assert not dialog.banner.words.text().startswith("Done") and dialog.form.volumes.isVisible()

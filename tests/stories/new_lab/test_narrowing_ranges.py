@@ -150,7 +150,10 @@ def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
     dialog.buttons.main.click()
     on_ntfs.bridge.session.play()
-    qtbot.waitUntil(lambda: dialog.job.readings.storage_traffic.last_value > 0)
+    qtbot.waitUntil(lambda: dialog.job.readings.latest_route is not None)
+    dialog.redraw()
+    cards = [(card.text, card.busy_share) for card in dialog.graphs.graph.route.shown]
+    assert cards == [("Speed assumed", None), ("As fast as earlier jobs", None)]
     assert "It may slow down other VMs." in dialog.brief().text
     assert "speed" not in [figure.label for figure in dialog.brief().figures]
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QPushButton
@@ -21,6 +22,7 @@ from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.objects import disk_ref, vm_ref
 from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.widgets.step_list import StepState
+from hvgui.lab.forecasts.preview import DiskMetric
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
@@ -94,8 +96,11 @@ def test_graph_of_the_new_disk_agrees_with_its_forecast_and_with_the_engine(qtbo
     assert all(curve.stacked for curve in chart_of(dialog).curves)
     assert "Format-Volume" in dialog.buttons.powershell.commands
     assert not len(chart_of(dialog).curve(f"{name}-disk2").measured[0])
-    forecast = dict(zip(*chart_of(dialog).curve(f"{name}-disk2").forecast, strict=True))
-    assert forecast[4.0] == 0 < forecast[10.0], "the guest only uses it once it's formatted"
+    early, late = np.interp([4.0, 10.0], *chart_of(dialog).curve(f"{name}-disk2").forecast)
+    assert early == 0 < late, "the guest only uses it once it's formatted"
+    new_disk = DiskMetric(vm.id, tuple(dialog.job.new_slots))
+    forecast = dict(zip(*dialog.job.forecast.line(new_disk), strict=True))
+    assert late == pytest.approx(np.mean([rate for rate in forecast.values() if rate]), rel=0.05), "without the noise"
     assert vm_named(app, name).disks == vm.disks
     # The clock is paused, and the main button starts it.
     bridge.session.set_speed(8)
@@ -206,9 +211,8 @@ def test_different_disks_are_canceled_together_and_the_form_keeps_them(qtbot, ap
     press(qtbot, dialog)
     assert [form.entry_list.item(row).text() for row in range(form.entry_list.count())] == listed
     assert main_button(dialog).text() == "&Add 2 disks"
-    qtbot.waitUntil(lambda: chart_of(dialog).curves[-1].name == "2 new disks")
-    _, planned = chart_of(dialog).curves
-    assert not len(planned.measured[0])
+    qtbot.waitUntil(lambda: chart_of(dialog).curves[-1].name == "New disks")
+    assert chart_of(dialog).curves[-1].figure == ""
 
 
 @pytest.mark.thorough

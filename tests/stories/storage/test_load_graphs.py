@@ -83,9 +83,8 @@ def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnishe
     assert (graph.chart.accessibleName(), graph.upper_chart.isVisible()) == ("What APP02 reads and writes", False)
     dialog.form["disk kind"].value = DiskKind.FIXED
     await_forecast(qtbot, dialog)
-    assert graph.upper_chart.isVisible()
-    for chart in (graph.upper_chart, graph.chart):
-        assert chart.curves[0].measured[1][-1] > 0, "it's live before the job"
+    assert (graph.chart.accessibleName(), graph.upper_chart.isVisible()) == ("Traffic of FLASH1", False)
+    assert graph.chart.curve("VMs").measured[1][-1] > 0, "it's live before the job"
     promise = dialog.answer.brief.outcome
     end_seconds = 12 + dialog.job.forecast.preview.duration_seconds
 
@@ -95,16 +94,16 @@ def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnishe
     assert 0.2 < dialog.graphs.slots.cards[-1].done_share < 0.8
     count = len(slowed_vms(app, before) - {dialog.job.vm.id})
     assert count > len(dialog.job.place.vms_in(cluster_of(app)))
-    assert str(count) in graph.upper_chart.accessibleName().split()
-    (wait,) = graph.upper_chart.curves
+    assert graph.chart.curve("New disk").measured[1][-1] > 1e9
+    assert str(count) in chart_of(dialog, "wait").accessibleName().split()
+    wait, band = graph.chart.curves
+    assert (band.is_band, " to " in band.figure, "." in wait.figure) == (True, True, False)
     assert max(edge.max() for _, edge in wait.edges) < 0.020
     assert promise == "Other VMs shouldn't notice."
     assert promise in [remark.text for remark in dialog.answer.brief.remarks]
     usual_seconds, busy_seconds = wait.measured[1][[0, -1]]
     added_seconds = [edge.max() - usual_seconds for _, edge in wait.edges]
     assert added_seconds == pytest.approx((busy_seconds - usual_seconds) * np.array([0.25, 4]), rel=0.05)
-    assert all(curve.stacked for curve in graph.chart.curves)
-    assert not graph.chart.curves[-1].measured[1].any(), "the job's own writing isn't the guest's"
     assert cut_painted_texts(dialog) == []
 
     skip_to(qtbot, app, end_seconds - 3)
@@ -134,19 +133,6 @@ def test_copy_is_stacked_on_guests_and_other_jobs_up_to_the_limit(qtbot, furnish
 
 
 @pytest.mark.thorough
-def test_two_low_graphs_become_two_views(qtbot, furnished):
-    dialog = opened(qtbot, furnished(sample("todays-business")), "vm.add-disk")
-    dialog.form["disk kind"].value = DiskKind.FIXED
-    await_forecast(qtbot, dialog)
-    graph = dialog.graphs.graph
-    graph.setFixedHeight(250)
-    qtbot.waitUntil(lambda: graph.view.name == "wait")
-    assert (graph.buttons["load"].isVisible(), graph.upper_chart.isVisible()) == (True, False)
-    graph.setFixedHeight(350)
-    qtbot.waitUntil(graph.upper_chart.isVisible)
-
-
-@pytest.mark.thorough
 def test_nobody_waits_in_a_lab_with_one_vm(qtbot, furnished):
     record = sample("todays-business")
     dialog = opened(qtbot, furnished(replace(record, vms=record.vms[:1])), "vm.move-storage", record.vms[0].name)
@@ -171,14 +157,14 @@ def test_letters_and_waiting_of_an_imported_cluster_are_left_out(qtbot, furnishe
 def test_both_graphs_of_a_move_end_with_it_although_the_clock_skips(qtbot, furnished):
     app = furnished(sample("todays-business"))
     dialog = opened(qtbot, app, "vm.move-storage")
-    read_and_written_bytes = 2 * sum(disk.file_bytes for disk in vm_named(app).disks)
+    written_bytes = sum(disk.file_bytes for disk in vm_named(app).disks)
     times, rates = dialog.graph.chart.curves[-1].forecast
-    assert np.diff(times) @ rates[1:] == pytest.approx(read_and_written_bytes, rel=0.1)
+    assert np.diff(times) @ rates[1:] == pytest.approx(written_bytes, rel=0.1)
     send(qtbot, dialog)
     skip_to(qtbot, app, 100)
     dialog.redraw()
     times, rates = dialog.graph.chart.curves[-1].measured
-    assert np.diff(times) @ rates[1:] == pytest.approx(read_and_written_bytes, rel=0.02)
+    assert np.diff(times) @ rates[1:] == pytest.approx(written_bytes, rel=0.02)
     times, latencies = chart_of(dialog, "wait").curves[0].measured
     assert times[latencies > 2 * latencies[-1]][-1] == in_seconds(dialog.job.times.ended_ns)
 

@@ -191,9 +191,6 @@ def test_cards_graph_and_tasks_agree_with_the_imported_copy(
     assert all(row.old != row.new for row in shown)
     took_seconds = (run.start.ended_ns - run.part.task.asked_ns) / 1e9
     assert took_seconds == pytest.approx(forecast.duration_seconds, rel=0.02)
-    copying, starting = chart_of(dialog).drawing.bands
-    assert copying.end_seconds == starting.start_seconds == run.part.task.ended_ns / 1e9
-    assert starting.end_seconds == run.start.ended_ns / 1e9
     _, *layers = chart_of(dialog).curves
     assert len(layers) == (1 if entry == "export" else 2)
     top = sum(layer.measured[1].max() for layer in layers)

@@ -386,8 +386,12 @@ def slow_san(cluster: Cluster, disks: Iterable[VirtualDisk]) -> San | None:
         return None
     luns = (cluster.volumes[disk.volume].lun if disk.volume in cluster.volumes else disk.lun for disk in disks)
     sans = (cluster.sans[cluster.luns[lun].san] for lun in luns if lun in cluster.luns)
-    slow = (san for san in sans if san.latency_seconds > USUAL_LATENCY_SECONDS)
-    return max(slow, key=lambda san: san.latency_seconds, default=None)
+    return max(filter(is_slow_to_answer, sans), key=lambda san: san.latency_seconds, default=None)
+
+
+def is_slow_to_answer(san: San) -> bool:
+    """Return whether a SAN's latency is so high that it slows guests and copies, regardless of bandwidth."""
+    return san.latency_seconds > USUAL_LATENCY_SECONDS
 
 
 @remembered

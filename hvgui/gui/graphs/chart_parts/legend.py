@@ -8,7 +8,7 @@ from PySide6.QtCore import QEvent, QRectF, QSize, Qt
 from PySide6.QtGui import QBrush, QFont, QFontMetricsF, QPainter, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.gui.graphs.colors import line_color, stack_color
+from hvgui.gui.graphs.colors import line_color, range_color, stack_color
 from hvgui.gui.graphs.plotting.plot import LineStyle
 from hvgui.gui.style.painting import draw_line, line_pen, semibold
 from hvgui.gui.style.theme import colors
@@ -47,7 +47,8 @@ class Legend(QWidget):
     def restyle(self, title: str, lines: tuple[LineStyle, ...]) -> None:
         """Show another title and other lines, without values."""
         self._title = title
-        if sum(line.stacked for line in lines) > 1:
+        # A stack that goes on into a forecast has its limit as a line, and a title that needs the room.
+        if sum(line.stacked for line in lines) > 1 and not any(line.stacked and line.dashed for line in lines):
             self._title = tr("{title}, stacked", title=title)
         self._entries = [_Entry(line, place) for place, line in enumerate(lines)]
         self._fit()
@@ -166,7 +167,9 @@ def paint_sample(painter: QPainter, style: LineStyle, place: int, left: float, m
     color = line_color(style.role)
     square = QRectF(left + SAMPLE_WIDTH - _BOX_SIDE, middle - _BOX_SIDE / 2, _BOX_SIDE, _BOX_SIDE)
     if style.stacked:
-        painter.fillRect(square, stack_color(style.role, place, style.hue))
+        painter.fillRect(square, stack_color(style.role, place, style.hue, is_forecast=style.dashed))
+    elif style.is_band:
+        painter.fillRect(square, range_color(style.role))
     elif style.hatched:
         painter.fillRect(square, QBrush(color, Qt.BrushStyle.BDiagPattern))
         painter.setPen(color)

@@ -179,7 +179,7 @@ class Plot:
             curve.pen = cosmetic_pen(line_color(style.role), self._widths[number], dashed=style.dashed)
         curve.fill = None
         if style.stacked:
-            curve.fill = stack_color(style.role, number, style.hue)
+            curve.fill = stack_color(style.role, number, style.hue, is_forecast=style.dashed)
         elif style.filled and self._has_fills:
             curve.fill = fill_color(style.role)
         self.canvas.update()
@@ -366,6 +366,8 @@ class LineStyle:
     """This and `stacked` are areas without a line. Only a `LiveChart` draws them."""
     hue: int | None = None
     """The color of a stacked area among `HUES`, instead of that of its role."""
+    is_band: bool = False
+    """Whether it stands for the band of a range in the legend."""
 
 
 @dataclass(frozen=True)

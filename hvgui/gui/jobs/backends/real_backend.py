@@ -17,6 +17,7 @@ from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
+from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.backends.backend import Backend, ButtonState, OnRealCluster
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
@@ -234,7 +235,19 @@ class RealBackend(Backend):
         _, rating = step_state(step)
         if self._job.has_measurements and not rating.is_trouble and not step.is_canceled:
             return None
+        if rating is Rating.GOOD and step in steps:
+            return self._with_time_and_effect(step_brief(step), step)
         return step_brief(step)
+
+    def _with_time_and_effect(self, brief: Brief, step: ExecutedStep) -> Brief:
+        """Return the answer of a step that is done. Its time includes the wait for the poll that has confirmed it."""
+        job = self._job
+        effect = job.describe_real_effect()
+        if not effect or step.end is None:
+            return brief
+        time = replace(whole_time((step.end.time_ms - step.sent.time_ms) / 1000), label=tr("until confirmed"))
+        outcome = " ".join(filter(None, (effect, job.describe_measured_wait())))
+        return replace(brief, outcome=outcome, figures=(time,))
 
     # What the confirmation would warn of
 

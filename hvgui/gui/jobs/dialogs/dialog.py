@@ -15,6 +15,7 @@ from shiboken6 import isValid
 from hvgui.cluster.results.brief import Brief, Detail
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import finish_assemblies
@@ -31,6 +32,7 @@ from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, re
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, above_picture, first_refused
 from hvgui.gui.jobs.refusals.remedies import RemedyDialog, RemedyJob
+from hvgui.gui.jobs.refusals.slow_disk_cure import SlowDiskCure, slows_other_vms
 from hvgui.gui.jobs.refusals.view import RefusalView
 from hvgui.gui.model.labels.remarks import not_checked_detail
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
@@ -97,6 +99,8 @@ class JobDialog(GraphDialog, Generic[J]):
         self.refusal.cure_chosen.connect(self.apply_fix)
         self.answer.column.insertWidget(self.answer.column.indexOf(graphs), self.refusal, 1)
         self._refusal_revision = 0
+        self._slow_disk_cure = SlowDiskCure(job, self)
+        self._slow_disk_cure.found.connect(self.redraw_soon)
         self._refused_dialog: QDialog | None = None
         """The dialog whose refusal this job cures."""
         self.buttons = JobButtons(self)
@@ -148,6 +152,8 @@ class JobDialog(GraphDialog, Generic[J]):
 
     def remedy_for(self, brief: Brief) -> Fix | None:
         """Return the remedy for the problem that the answer leads with."""
+        if brief.code == SLOW_DISKS:
+            return self._slow_disk_cure.best
         if brief.code not in self._fixes:
             self._fixes[brief.code] = self.job.draft.fix_for(self.job.cluster, brief.code)
         view = self.context.cluster_view
@@ -352,6 +358,7 @@ class JobDialog(GraphDialog, Generic[J]):
             self._rating = brief.rating
             self._full_place = full_place
             self.show_buttons()
+        self._look_for_cure_of_slow_disks(brief)
         offer = None
         if self.job.phase is JobPhase.DRAFTING and not self.job.why_frozen():
             offer = self._offer_for(brief)
@@ -370,6 +377,15 @@ class JobDialog(GraphDialog, Generic[J]):
             self.banner.withdraw_remedy()
         else:
             self.banner.offer_remedy(offer.label, offer.apply)
+
+    def _look_for_cure_of_slow_disks(self, brief: Brief) -> None:
+        job = self.job
+        is_due = brief.code == SLOW_DISKS and job.phase is JobPhase.DRAFTING and not job.why_frozen()
+        harm = job.harm() if is_due else None
+        if harm is not None and slows_other_vms(harm):
+            self._slow_disk_cure.search(job.draft, harm)
+        else:
+            self._slow_disk_cure.stop()
 
     def _offer_for(self, brief: Brief) -> Offer | None:
         fix = self.remedy_for(brief)
@@ -453,5 +469,6 @@ class JobDialog(GraphDialog, Generic[J]):
         was_open = self._is_open
         self._is_open = False
         if was_open and isValid(self.job):
+            self._slow_disk_cure.stop()
             self.job.unwatch()
         super().done(result)

@@ -1,4 +1,4 @@
-"""The large graph of a job, below a button for each of its views."""
+"""The large graph of a job, below the cards of its route and a button for each of its other views."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT, LiveChart, with_mark_in_legend
 from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.jobs.graphs.route_cards import RouteCards
 from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE, GraphView, Span, space_views
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.measurements.history import history_of
@@ -31,6 +32,8 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, s
 _BUTTON_PADDING = 36
 _SPACING = 4
 _PAIRED_PLOT_HEIGHT = 64
+_ROUTE_PLOT_HEIGHT = 120
+"""Below the cards of a route, this much fits on a laptop's screen of 1280x672."""
 _MIN_PAIR_HEIGHT = 2 * 120 + 36
 """Two graphs of 120 pixels, and the row of buttons."""
 _NO_TITLE = QSize(1, 1)
@@ -69,10 +72,13 @@ class JobGraph(QWidget):
         self.space.hide()
         self._space_title = Label(parent=self, role="section")
         self._space_title.hide()
-        buttons = hbox(self._button_row, spring())
+        self.route = RouteCards(self)
+        self.route.view_chosen.connect(self.select_view)
+        self._top_row = hbox(self.route, spring(), self._button_row, spring(), spacing=0)
+        self._top_row.setStretch(1, 0)
         self._wants_bar = False
         self._allows_bar = True
-        parts = (buttons, self._space_title, self.space, (self.charts, 1), self.note)
+        parts = (self._top_row, self._space_title, self.space, (self.charts, 1), self.note)
         self.setLayout(vbox(*parts, margins=0, spacing=_SPACING))
 
     @property
@@ -109,11 +115,13 @@ class JobGraph(QWidget):
         if self.isVisible() and self.height() < _MIN_PAIR_HEIGHT:
             views = list(_split_pairs(views))
         by_name = {view.name: view for view in views}
-        view = self.view = by_name.get(self._selected) or next(iter(views), None)
+        preferred = (view for view in reversed(views) if view.is_preferred)
+        view = self.view = by_name.get(self._selected) or next(preferred, None) or next(iter(views), None)
         self._views = views
         self._offer(views)
         upper_view = self._view_above(view)
-        self.chart.set_min_plot_height(MAIN_PLOT_HEIGHT if upper_view is None else _PAIRED_PLOT_HEIGHT)
+        plot_height = _ROUTE_PLOT_HEIGHT if self.route.shown else MAIN_PLOT_HEIGHT
+        self.chart.set_min_plot_height(plot_height if upper_view is None else _PAIRED_PLOT_HEIGHT)
         self.upper_chart.setVisible(upper_view is not None)
         self.charts.setVisible(view is not None)
         self.note.setVisible(view is not None and bool(view.note))
@@ -126,14 +134,14 @@ class JobGraph(QWidget):
         span = self._span_of_finished() if view.span is None else view.span()
         curves = view.curves()
         self.chart.mark_as_assumed(view.is_assumed)
-        if view.is_assumed and len(views) > 1 and not view.heading:
+        if view.is_assumed and not self._has_title(views):
             curves = with_mark_in_legend(curves)
         self.chart.show_curves(
             curves,
             job.times.now_seconds,
             began_seconds=job.times.began_seconds,
             limits=view.limits,
-            bands=(*view.bands, *bands),
+            bands=bands,
             title=view.heading or view.title,
             span=span,
         )
@@ -144,7 +152,6 @@ class JobGraph(QWidget):
                 upper_view.curves(),
                 job.times.now_seconds,
                 limits=upper_view.limits,
-                bands=[replace(band, label="") for band in view.bands],
                 title=upper_view.heading or upper_view.title,
                 span=span,
             )
@@ -183,15 +190,25 @@ class JobGraph(QWidget):
             return None
         return job.times.began_seconds - SECONDS_BEFORE / 4, ended_seconds + margin_seconds
 
+    def _has_title(self, views: Sequence[GraphView]) -> bool:
+        """Return whether the graph has a title of its own. Otherwise the selected button is its title."""
+        return len(views) <= 1 or bool(self.route.shown) or (self.view is not None and bool(self.view.heading))
+
     def _offer(self, views: Sequence[GraphView]) -> None:
-        """A single view needs no button, and has the graph's own title."""
-        has_heading = self.view is not None and bool(self.view.heading)
-        self.chart.replace_title(_NO_TITLE if len(views) > 1 and not has_heading else QSize(0, 0))
-        names = [(view.name, view.title, view.short_title, view is self.view) for view in views]
-        basis = (names, self.width(), self.font().key())
+        """A single view needs no button."""
+        route = next((view.route for view in views if view.route), ())
+        self.route.show_route(route, "" if self.view is None else self.view.name)
+        self.chart.replace_title(QSize(0, 0) if self._has_title(views) else _NO_TITLE)
+        on_cards = {card.view for card in route}
+        with_button = [view for view in views if view.name not in on_cards and len(views) > 1]
+        names = [(view.name, view.title, view.short_title, view is self.view) for view in with_button]
+        basis = (names, bool(route), self.width(), self.font().key())
         if basis != self._buttons_basis:
             self._buttons_basis = basis
-            self._show_buttons(views)
+            # The buttons stand at the left, or else opposite the cards.
+            self._top_row.setStretch(1, int(bool(route)))
+            self._top_row.setStretch(3, int(not route))
+            self._show_buttons(with_button)
 
     def _show_buttons(self, views: Sequence[GraphView]) -> None:
         metrics = self.fontMetrics()
@@ -206,14 +223,18 @@ class JobGraph(QWidget):
             button.setText(escape_mnemonic(text))
             button.setAccessibleName(view.title)
             button.setToolTip(view.title if text != view.title else "")
-            if view is self.view:
-                button.setChecked(True)
         offered = {view.name for view in views}
         for name, button in self.buttons.items():
-            button.setVisible(name in offered and len(views) > 1)
+            button.setVisible(name in offered)
+            # A button of an exclusive group can't be released, which it must be while a card is selected.
+            button.setAutoExclusive(False)
+            button.setChecked(self.view is not None and name == self.view.name)
+            button.setAutoExclusive(True)
 
     def _button_titles(self, views: Sequence[GraphView]) -> list[str]:
         """Return the titles, of which the longest give way to their short forms until all fit."""
+        if self.route.shown:
+            return [view.short_title or view.title for view in views]
         width_of = self.fontMetrics().horizontalAdvance
         room = self.width() - _BUTTON_PADDING * len(views)
         titles = [view.title for view in views]
@@ -248,7 +269,7 @@ def _split_pairs(views: Sequence[GraphView]) -> Iterator[GraphView]:
     for view in views:
         upper_view = None if view.above is None else view.above()
         if upper_view is not None:
-            yield replace(upper_view, span=view.span, bands=view.bands)
+            yield replace(upper_view, span=view.span)
         yield replace(view, above=None, title=view.title_alone or view.title)
 
 

@@ -1,31 +1,34 @@
-"""The curves of a job on storage: the traffic of guests and jobs as a stack, and the estimated wait as a band."""
+"""The curves of a job on storage: the traffic of guests and jobs as a stack, and the estimated latency as a band."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
+from itertools import pairwise
+from typing import Any, NamedTuple
 
 import numpy as np
 
+from hvgui.cluster.results.devices import Device
+from hvgui.cluster.results.job_route import RouteSeries
 from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.results.slow_disks import format_wait, format_wait_range
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.colors import HUE_OF_ROLE, ColorRole
-from hvgui.gui.graphs.live_chart import Curve, LimitLine, with_jumps
+from hvgui.gui.graphs.live_chart import Curve, with_jumps
 from hvgui.gui.jobs.graphs.storage_contention import SharedStorage
-from hvgui.gui.jobs.graphs.views import forecast_line
+from hvgui.gui.jobs.graphs.views import foreseen_writing_seconds
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.measurements.ring_buffers import Line
-from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import TaskTraffic
 
 _WAITING_ROLES = (ColorRole.PAUSE, ColorRole.THIRD, ColorRole.SECOND)
-_JOB_ROLES = (ColorRole.STALL, ColorRole.MAIN)
-_MAX_LIMIT_FACTOR = 5.0
-"""A limit that is so many times higher than the traffic stays out of view, or the curve would become flat."""
 _EDGE_SECONDS = 1e-6
 """The width of a jump. Curves can only be stacked if they have one value for each moment."""
+_STEP_SHARE = 0.25
+"""A job's forecast only shows a change of its rate by more than this share. Less is the noise of the guests."""
+_HELD_SHARE = 2.0
+"""The guests' forecast goes on for this multiple of its length, so that it reaches the end of the axis."""
 
 
 def with_sharp_edges(line: Line, *edges_ns: int | None) -> Line:
@@ -44,8 +47,103 @@ def with_sharp_edges(line: Line, *edges_ns: int | None) -> Line:
 
 
 def stacked_curve(name: str, role: ColorRole, measured: Line, forecast: Line) -> Curve:
-    """Return a layer of a stack, whose area has the color of its dashed line."""
-    return Curve(name, role, measured, forecast, stacked=True, hue=HUE_OF_ROLE[role])
+    """Return a layer of a stack, whose forecast is a lighter area. While it's empty, its legend has no figure."""
+    _, values = measured
+    figure = "" if len(values) and not values[-1] else None
+    return Curve(
+        name, role, measured, forecast, stacked=True, fills_forecast=True, hue=HUE_OF_ROLE[role], figure=figure
+    )
+
+
+# Traffic
+
+
+class Traffic(NamedTuple):
+    """The bytes per second of a storage over time, in four rows: guests, other jobs, the job's reads and its writes."""
+
+    seconds: Column
+    rates: Column
+
+
+def san_curves(job: Job[Any], storage: SharedStorage, job_name: str, *, is_copy: bool) -> list[Curve]:
+    """Return the layers of a SAN's traffic, from the bottom. The job of a copy has one each for reads and writes."""
+    past = Traffic(storage.past.seconds, storage.past.traffic)
+    future = Traffic(storage.forecast.seconds, storage.forecast.traffic)
+    return _layers(job, past, future, job_name, is_copy=is_copy)
+
+
+def drive_curves(job: Job[Any], drive: Device, since_seconds: float, job_name: str, *, is_copy: bool) -> list[Curve]:
+    """Return the layers of the jobs on a node's own drive. The lab doesn't count the guests' traffic there."""
+    now_seconds = job.times.now_seconds
+    seconds, rates = _drive_traffic(job.readings.routes, drive)
+    is_past = seconds <= now_seconds
+    seconds = seconds[is_past]
+    rates = rates[:, is_past]
+    if job.draft is not job.empty_draft:  # Of a job that was begun elsewhere, the first part isn't known.
+        seconds = np.append([since_seconds, job.times.start_seconds], seconds)
+        rates = np.hstack((np.zeros((len(rates), 2)), rates))
+    if job.written_ns is not None and job.written_ns <= job.bridge.time_ns:
+        seconds = np.append(seconds, now_seconds)
+        rates = np.hstack((rates, np.zeros((len(rates), 1))))
+    routes = RouteSeries()
+    if job.forecast.preview is not None and not job.phase.is_over:
+        routes = job.forecast.preview.routes
+    return _layers(job, Traffic(seconds, rates), _drive_traffic(routes, drive), job_name, is_copy=is_copy)
+
+
+def _drive_traffic(routes: RouteSeries, drive: Device) -> Traffic:
+    no_guests = np.zeros((1, len(routes.seconds)))
+    return Traffic(routes.seconds, np.vstack((no_guests, routes.traffic_of(drive))))
+
+
+def _layers(job: Job[Any], past: Traffic, future: Traffic, job_name: str, *, is_copy: bool) -> list[Curve]:
+    """Return a curve for each row that has any traffic."""
+    names = [tr("VMs"), tr("Other jobs"), tr("{job} reads", job=job_name), job_name]
+    if is_copy:
+        names[-1] = tr("{job} writes", job=job_name)
+    roles = (ColorRole.LIMIT, ColorRole.THIRD, ColorRole.STALL, ColorRole.MAIN)
+    future = without_noise(future, foreseen_writing_seconds(job))
+    future_seconds = future.seconds + job.forecast.start_seconds
+    curves = []
+    for name, role, past_rates, future_rates in zip(names, roles, past.rates, future.rates, strict=True):
+        is_only_layer = role is ColorRole.MAIN and not past.rates[2].any() and not future.rates[2].any()
+        if past_rates.any() or future_rates.any() or is_only_layer:
+            measured = with_sharp_edges((past.seconds, past_rates), job.times.began_ns, job.written_ns)
+            curves.append(stacked_curve(name, role, measured, (future_seconds, future_rates)))
+    return curves
+
+
+def without_noise(forecast: Traffic, written_seconds: float | None) -> Traffic:
+    """Return a forecast as steps with the same areas. A step ends where a job begins, ends, or changes its speed.
+
+    A sample stands for the time since the one before. `written_seconds`: the job's end, which falls between two.
+    """
+    seconds, rates = forecast
+    if len(seconds) < 2:
+        return forecast
+    starts = _find_steps(rates[1:, 1:])
+    edges = np.append(seconds[starts], _HELD_SHARE * seconds[-1])
+    lengths = np.diff(seconds)
+    heights = np.add.reduceat(rates[:, 1:] * lengths, starts, axis=1)
+    heights /= np.maximum(np.add.reduceat(lengths, starts), _EDGE_SECONDS)
+    writing = np.flatnonzero(heights[2:].sum(axis=0))
+    if len(writing) and writing[-1] + 1 == len(starts):
+        edges[-1] = seconds[-1]  # The forecast has ended before the job.
+    elif len(writing) and written_seconds is not None:
+        after = writing[-1] + 1
+        edges[after] = np.clip(written_seconds, edges[after], edges[after + 1] - 2 * _EDGE_SECONDS)
+    times = np.array([moment for start, end in pairwise(edges) for moment in (start + _EDGE_SECONDS, end)])
+    return Traffic(times, np.repeat(heights, 2, axis=1))
+
+
+def _find_steps(job_rates: Column) -> list[int]:
+    """Return the first sample of each step, given a row of rates for each layer of jobs."""
+    samples = job_rates.T
+    is_jump = np.abs(np.diff(samples, axis=0)) > _STEP_SHARE * np.maximum(samples[1:], samples[:-1])
+    return [0, *(np.flatnonzero(is_jump.any(axis=1)) + 1).tolist()]
+
+
+# The latency
 
 
 def _past_line(job: Job[Any], storage: SharedStorage, values: Column) -> Line:
@@ -57,65 +155,20 @@ def _future_line(job: Job[Any], storage: SharedStorage, values: Column) -> Line:
     return seconds + job.forecast.start_seconds, values
 
 
-# Traffic
-
-
-def traffic_curves(job: Job[Any], storage: SharedStorage, job_names: Sequence[str]) -> list[Curve]:
-    """Return the layers of a SAN's traffic, from the bottom. With two `job_names`, each is half of the job's."""
-    guests, other_jobs, own = zip(storage.past.traffic, storage.forecast.traffic, strict=True)
-
-    def make_layer(name: str, role: ColorRole, past: Column, future: Column) -> Curve:
-        return stacked_curve(tr(name), role, _past_line(job, storage, past), _future_line(job, storage, future))
-
-    curves = [make_layer("VMs", ColorRole.LIMIT, *guests)]
-    if any(rates.any() for rates in other_jobs):
-        curves.append(make_layer("Other jobs", ColorRole.THIRD, *other_jobs))
-    part = [rates / len(job_names) for rates in own]
-    for name, role in zip(job_names, _JOB_ROLES[-len(job_names) :], strict=True):
-        curves.append(make_layer(name, role, *part))
-    return curves
-
-
-def traffic_limits(job: Job[Any], storage: SharedStorage) -> list[LimitLine]:
-    """Return the limit of a SAN, and that of a node's path if the job reaches that first."""
-    san = storage.san
-    top = max(storage.past.max_bytes_per_second, storage.forecast.max_bytes_per_second)
-    is_near = not storage.forecast.loads and job.times.began_ns is None
-    is_near |= san.bytes_per_second <= _MAX_LIMIT_FACTOR * top
-    limits = [LimitLine(san.bytes_per_second, tr("Limit of {storage}", storage=san.name), ColorRole.SECOND, is_near)]
-    load = storage.worst
-    if load is not None and load.limiting_node is not None:
-        label = tr("Limit set by the path of {node}", node=node_name(job.cluster, load.limiting_node))
-        limits.append(LimitLine(load.bytes_per_second, label, ColorRole.SECOND))
-    return limits
-
-
-def local_traffic_curves(job: Job[Any], since_seconds: float) -> list[Curve]:
-    """Return the job's traffic on a node's own drive, which the lab doesn't share out among its users."""
-    times, rates = job.readings.storage_traffic.line(job.times.now_seconds)
-    if job.draft is not job.empty_draft:  # Of a job that was begun elsewhere, the first part isn't known.
-        times = np.append([since_seconds, job.times.start_seconds], times)
-        rates = np.append([0.0, 0.0], rates)
-    if job.written_ns is not None and job.written_ns <= job.bridge.time_ns:
-        times = np.append(times, job.times.now_seconds)
-        rates = np.append(rates, 0.0)
-    measured = with_sharp_edges((times, rates), job.times.began_ns, job.written_ns)
-    return [Curve(tr("Traffic"), ColorRole.MAIN, measured, forecast_line(job, TaskTraffic()), filled=True)]
-
-
-# The wait
-
-
 def wait_curves(job: Job[Any], storages: Sequence[SharedStorage]) -> list[Curve]:
-    """Return the latency on each SAN. The first one has the band of its range."""
+    """Return the latency on each SAN. The first one has the band of its range, which the legend gives at its worst."""
     curves = []
     for storage, role in zip(storages, _WAITING_ROLES, strict=False):
         name = storage.san.name if len(storages) > 1 else tr("Estimate")
         past = with_jumps(_past_line(job, storage, storage.past.latency_seconds))  # for earlier jobs
         future = _future_line(job, storage, storage.forecast.latency_seconds)
-        curves.append(Curve(name, role, past, future))
+        is_known = len(past[1]) and not np.isnan(past[1][-1])
+        curves.append(Curve(name, role, past, future, figure=format_wait(past[1][-1]) if is_known else None))
     edges = tuple(_range_edge(job, storages[0], end) for end in (0, 1))
     curves[0] = replace(curves[0], edges=edges, edge_labels=(tr("low"), tr("high")), writes_edge_labels=False)
+    if worst := storages[0].worst:
+        figure = format_wait_range(*worst.range_seconds)
+        curves.append(Curve(tr("Range during the job"), curves[0].role, is_band=True, figure=figure))
     return curves
 
 

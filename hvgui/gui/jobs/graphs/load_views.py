@@ -1,4 +1,4 @@
-"""The views of a job on storage: who uses the storage, how long the other VMs wait, and its space."""
+"""The views of a job on storage: the traffic at the ends of its route, the latency of other VMs, and the space."""
 
 from __future__ import annotations
 
@@ -9,17 +9,33 @@ from functools import partial
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.devices import Device, DeviceKind
+from hvgui.cluster.results.job_route import JobRoute
 from hvgui.cluster.results.slow_disks import format_wait
 from hvgui.cluster.results.storage_load import rank_by_harm
+from hvgui.cluster.rules.measurements.copy_speeds import drive_bytes_per_second
 from hvgui.cluster.rules.storage.neighbors import lun_of
+from hvgui.cluster.rules.storage.storage_access import is_slow_to_answer
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import LimitLine
 from hvgui.gui.jobs.answers.figures import space_figures
-from hvgui.gui.jobs.graphs.load_curves import local_traffic_curves, traffic_curves, traffic_limits, wait_curves
+from hvgui.gui.jobs.graphs.load_curves import drive_curves, san_curves, wait_curves
+from hvgui.gui.jobs.graphs.route import (
+    DESTINATION_VIEW,
+    SOURCE_VIEW,
+    JobWords,
+    RouteCard,
+    find_route,
+    name_device,
+    route_cards,
+)
 from hvgui.gui.jobs.graphs.storage_contention import (
     SharedStorage,
     find_shared_storage,
@@ -27,9 +43,9 @@ from hvgui.gui.jobs.graphs.storage_contention import (
     slowed_vm_bits,
 )
 from hvgui.gui.jobs.graphs.views import (
-    SECONDS_BEFORE,
     GraphView,
     Span,
+    foreseen_writing_seconds,
     free_space_metric,
     job_seconds,
     left_to_write_views,
@@ -39,18 +55,17 @@ from hvgui.gui.jobs.graphs.views import (
 )
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.labels.figures import is_latency_assumed
-from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
+from hvgui.gui.space.space_parts import SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.preview import BytesLeft, Metric, SanTraffic, TaskTraffic
 
-_MIN_SECONDS_AHEAD = 30.0
-_AXIS_STEP_SECONDS = 10.0
-"""The axis ends on a multiple of this, so that it doesn't change with each new forecast."""
-_MARGIN_SHARE = 0.08
-_PAST_SHARE = 0.4
-_FILLED_SHARE = 0.9
-_LIVE_SECONDS_AFTER = 90.0
-"""For so long after its end, the axis follows the clock. Then it stays on the job."""
+_MIN_WRITING_SECONDS = 1.0
+_MARGIN_SHARE = 0.1
+_PAST_SHARE = 0.3
+_AXIS_STEP = 1.25
+"""The axis grows by this factor, so that it doesn't change with each new forecast. The job fills over half of it."""
+_MAX_LIMIT_FACTOR = 5.0
+"""A limit that is so many times higher than the traffic stays out of view, or the curve would become flat."""
 
 
 def load_metrics(cluster: Cluster, *places: StoragePlace | None) -> tuple[Metric, ...]:
@@ -64,110 +79,147 @@ def load_metrics(cluster: Cluster, *places: StoragePlace | None) -> tuple[Metric
     return tuple(dict.fromkeys(metrics))
 
 
-def copy_views(
-    job: Job[Any],
-    place: StoragePlace | None,
-    size_bytes: float,
-    change: SpaceChange = NO_CHANGE,
-    *,
-    names: Sequence[str],
-    others: Sequence[StoragePlace] = (),
-) -> list[GraphView]:
-    """Return the views of a job that copies files to a place. `others`: where else it reads or writes."""
-    return with_space(job, writing_views(job, [place, *others], size_bytes, *names), place, change)
-
-
 def writing_views(
-    job: Job[Any], places: Sequence[StoragePlace | None], size_bytes: float, *names: str
+    job: Job[Any], places: Sequence[StoragePlace | None], size_bytes: float, words: JobWords
 ) -> list[GraphView]:
-    """Return the storage's traffic and the wait, unless the job writes nothing. `names`: see `traffic_curves`."""
+    """Return the traffic and the latency with the cards of the route, unless the job writes nothing.
+
+    `places`: where it writes, and then where else it reads or writes.
+    """
     views = range_views(job)
     place = next(iter(places), None)
     if not writes_anything(job, size_bytes):
         return views
-    if not is_load_known(job, place):
-        return [*views, *left_to_write_views(job)]
-    storages = find_shared_storage(job, *places)
-    wait = _wait_view(job, storages)
-    traffic = GraphView(
-        "traffic",
+    route = find_route(job)
+    if is_load_known(job, place):
+        storages = find_shared_storage(job, *places)
+        wait = _wait_view(job, storages)
+        note = "" if wait else _why_no_wait(job, storages)
+        metrics = load_metrics(job.cluster, *places)
+        traffic_views = _traffic_views(job, route, place, storages, words)
+        views += [replace(view, metrics=metrics, note=note) for view in traffic_views]
+        views += filter(None, [wait])
+    else:
+        views += left_to_write_views(job)
+    if route is None or not views:
+        return views
+    return _with_cards(views, route_cards(job, route, words))
+
+
+def _with_cards(views: Sequence[GraphView], cards: Sequence[RouteCard]) -> list[GraphView]:
+    """A destination whose traffic isn't known shows the job's time instead. Such a source shows nothing."""
+    names = {view.name for view in views}
+    stand_ins = {DESTINATION_VIEW: views[0].name}
+    cards = [card if card.view in names else card._replace(view=stand_ins.get(card.view, "")) for card in cards]
+    return [replace(views[0], route=tuple(cards)), *views[1:]]
+
+
+def _traffic_views(
+    job: Job[Any],
+    route: JobRoute | None,
+    place: StoragePlace | None,
+    storages: Sequence[SharedStorage],
+    words: JobWords,
+) -> list[GraphView]:
+    """Return the traffic of the destination, and that of another source. It's preferred if it limits the job."""
+    if route is None or route.destination is None:
+        # Its forecast hasn't come yet, or it's over within a second.
+        destination = _device_of(job.cluster, place)
+        return list(filter(None, [_traffic_view(job, destination, storages, words, route)]))
+    views = list(filter(None, [_traffic_view(job, route.destination.device, storages, words, route)]))
+    source = route.source
+    if source is None or source.device == route.destination.device:
+        return views
+    if view := _traffic_view(job, source.device, storages, words, route):
+        is_first = job.drawn_range is None and source is route.limit
+        views.append(replace(view, name=SOURCE_VIEW, is_preferred=is_first))
+    return views
+
+
+def _device_of(cluster: Cluster, place: StoragePlace | None) -> Device:
+    if lun := lun_of(cluster, place):
+        return Device(DeviceKind.SAN, number=lun.san)
+    if place is None or place.local_node not in cluster.nodes:
+        return Device(DeviceKind.DRIVE, min(cluster.nodes))
+    return Device(DeviceKind.DRIVE, place.local_node, root=place.drive)
+
+
+def _traffic_view(
+    job: Job[Any], device: Device, storages: Sequence[SharedStorage], words: JobWords, route: JobRoute | None
+) -> GraphView | None:
+    """Return the traffic of a SAN or of a drive. None: its load isn't known."""
+    cluster = job.cluster
+    name = name_device(cluster, device)
+    is_copy = route is not None and route.source is not None
+    if device.kind is DeviceKind.DRIVE:
+        if is_imported(cluster):
+            return None
+        since_seconds, _ = _writing_span(job)
+        curves = partial(drive_curves, job, device, since_seconds, words.traffic, is_copy=is_copy)
+        drive = cluster.node_drives.get((NodeId(device.node or 0), device.root))
+        limit = LimitLine(drive_bytes_per_second(drive), tr("Limit of the drive"), ColorRole.SECOND)
+    else:
+        storage = next((storage for storage in storages if storage.san.id == device.number), None)
+        if storage is None:
+            return None
+        curves = partial(san_curves, job, storage, words.traffic, is_copy=is_copy)
+        limit = _san_limit(storage)
+    heading = tr(_heading_template(cluster, route), storage=name)
+    return GraphView(
+        DESTINATION_VIEW,
         tr("Traffic"),
         Quantity.RATE,
-        lambda: local_traffic_curves(job, _load_span(job)[0]),
-        load_metrics(job.cluster, *places),
-        span=partial(_load_span, job),
-        note="" if wait else _why_no_wait(job, storages),
-        heading=tr("Traffic on the node's own drive"),
+        curves,
+        span=partial(_writing_span, job),
+        limits=[limit],
+        # An inventory has at most the guests' average traffic.
+        is_assumed=is_imported(cluster),
+        heading=heading,
     )
-    if shown := _fullest(job, place, storages):
-        traffic = replace(
-            traffic,
-            heading=tr("Who uses {storage}", storage=shown.san.name),
-            curves=partial(traffic_curves, job, shown, names),
-            limits=traffic_limits(job, shown),
-            # An inventory has at most the guests' average traffic.
-            is_assumed=is_imported(job.cluster),
-        )
-    return [*views, *filter(None, (traffic, wait))]
 
 
-def _fullest(job: Job[Any], place: StoragePlace | None, storages: Sequence[SharedStorage]) -> SharedStorage | None:
-    """Return the storage whose traffic is shown: that of the place, unless the job fills another one and not this.
-
-    None: the node's own drive.
-    """
-    own = None if lun_of(job.cluster, place) is None else storages[0]
-    if own is not None and _is_filled(own):
-        return own
-    return next(filter(_is_filled, storages), own)
-
-
-def _is_filled(storage: SharedStorage) -> bool:
-    peak_bytes_per_second = max(storage.past.max_bytes_per_second, storage.forecast.max_bytes_per_second)
-    return peak_bytes_per_second >= _FILLED_SHARE * storage.san.bytes_per_second
+def _heading_template(cluster: Cluster, route: JobRoute | None) -> str:
+    """If no device is full, the title says what limits the job instead."""
+    if route is None or route.limit is not None or route.destination is None:
+        return "Traffic of {storage}"
+    sans = (cluster.sans[SanId(stop.device.number)] for stop in route.stops if stop.device.kind is DeviceKind.SAN)
+    if any(map(is_slow_to_answer, sans)):
+        return "Traffic of {storage}, limited by latency"
+    return "Traffic of {storage}, which isn't full"
 
 
-def load_view(job: Job[Any], traffic: GraphView, places: Sequence[StoragePlace | None]) -> GraphView:
-    """Return a graph of traffic below that of the VMs which wait in these places. If none does, it gets all room."""
-    storages = find_shared_storage(job, *places)
-    wait = _wait_view(job, storages)
-    return replace(
-        traffic,
-        name="load",
-        title=tr("Load"),
-        heading=traffic.title,
-        above=lambda: wait,
-        note="" if wait else _why_no_wait(job, storages),
-        metrics=(*traffic.metrics, *load_metrics(job.cluster, *places)),
-        span=partial(_load_span, job),
-    )
+def _san_limit(storage: SharedStorage) -> LimitLine:
+    san = storage.san
+    top = max(storage.past.max_bytes_per_second, storage.forecast.max_bytes_per_second)
+    is_near = storage.worst is None or not storage.worst.job_bytes_per_second
+    is_near |= san.bytes_per_second <= _MAX_LIMIT_FACTOR * top
+    return LimitLine(san.bytes_per_second, tr("Limit of {storage}", storage=san.name), ColorRole.SECOND, is_near)
 
 
 def with_space(
     job: Job[Any], views: Sequence[GraphView], place: StoragePlace | None, change: SpaceChange
 ) -> list[GraphView]:
-    """Return the views and that of the free space, which comes first if the job leaves little of it."""
-    space = space_views(job, place, change)
+    """Return the views and that of the free space, which is preferred if the job leaves little of it."""
     is_scarce = any(figure.rating is not None for figure in space_figures(job.cluster, place, change))
-    if is_scarce:
-        return [*space, *views]
+    space = [replace(view, is_preferred=is_scarce) for view in space_views(job, place, change)]
     return [*views, *space]
 
 
-def _load_span(job: Job[Any]) -> Span:
-    seconds = job_seconds(job)
-    seconds += max(_AXIS_STEP_SECONDS / 2, _MARGIN_SHARE * seconds)
-    ahead_seconds = max(_MIN_SECONDS_AHEAD, _rounded_up(seconds))
-    before_seconds = min(_PAST_SHARE * ahead_seconds, SECONDS_BEFORE)
-    before_seconds = max(before_seconds, _MARGIN_SHARE * ahead_seconds)
-    passed_seconds = job.times.now_seconds - job.times.start_seconds
-    followed_seconds = min(passed_seconds + 1.0, ahead_seconds + _LIVE_SECONDS_AFTER)
-    ahead_seconds = max(ahead_seconds, _rounded_up(followed_seconds))
-    return job.times.start_seconds - before_seconds, job.times.start_seconds + ahead_seconds
+def _writing_span(job: Job[Any]) -> Span:
+    """Return an axis of which the writing fills at least half. A guest's start afterward doesn't count."""
+    seconds = max(_MIN_WRITING_SECONDS, (1 + _MARGIN_SHARE) * _writing_seconds(job))
+    ahead_seconds = _AXIS_STEP ** math.ceil(math.log(seconds, _AXIS_STEP))
+    return job.times.start_seconds - _PAST_SHARE * ahead_seconds, job.times.start_seconds + ahead_seconds
 
 
-def _rounded_up(seconds: float) -> float:
-    return _AXIS_STEP_SECONDS * math.ceil(seconds / _AXIS_STEP_SECONDS)
+def _writing_seconds(job: Job[Any]) -> float:
+    start_seconds = job.times.start_seconds
+    if job.written_ns is not None:
+        return in_seconds(job.written_ns) - start_seconds
+    foreseen_seconds = foreseen_writing_seconds(job)
+    if foreseen_seconds is None:
+        return job_seconds(job)
+    return max(job.forecast.start_seconds + foreseen_seconds, job.times.now_seconds) - start_seconds
 
 
 # The VMs that wait
@@ -191,10 +243,10 @@ def _wait_view(job: Job[Any], storages: Sequence[SharedStorage]) -> GraphView | 
         limits.append(LimitLine(usual_seconds, tr("Usually {time}", time=format_wait(usual_seconds))))
     return GraphView(
         "wait",
-        tr("Wait"),
+        tr("Latency"),
         Quantity.LATENCY,
         partial(wait_curves, job, storages),
-        span=partial(_load_span, job),
+        span=partial(_writing_span, job),
         limits=limits,
         heading=marked(heading, is_latency_assumed(job.cluster)),
     )

@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from hvgui.cluster.records.tasks import Phase, Task
+from hvgui.cluster.results.job_route import JobRoute, RouteSeries, read_job_route
 from hvgui.cluster.results.metrics import DiskActivity, MigrationProgress
 from hvgui.cluster.results.storage_load import LoadSeries
 from hvgui.cluster.values.ids import SanId, TaskId, VmId
@@ -18,6 +21,9 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.frames import Frame
 
+_MAX_ROUTES = 600
+"""A longer job keeps every second route, then every fourth."""
+
 
 class JobReadings:
     """The lines of a job since it was sent. A job that starts over gets new ones."""
@@ -28,10 +34,17 @@ class JobReadings:
         self._storages: dict[SanId, StorageReadings] = {}
         self.bytes_left = RecordedSeries()
         """What the job's tasks still had to write."""
-        self.storage_traffic = RecordedSeries()
-        """The bytes per second that they took of the storage."""
+        self.routes = RouteSeries()
+        """The route of each sample in which they wrote."""
+        self.foreseen_route: JobRoute | None = None
+        """The typical route of the forecast with which the job was sent."""
         self.unassigned_traffic: dict[int, DiskActivity] = {}
         """By time: the samples that wait until it's known which VMs are the job's."""
+
+    @property
+    def latest_route(self) -> JobRoute | None:
+        """The route of the last sample in which the job wrote."""
+        return self.routes.routes[-1] if self.routes.routes else None
 
     def note_progress(self, progress_by_task: Mapping[TaskId, MigrationProgress], running: Sequence[Task]) -> None:
         """Note what the job's running tasks have left to write."""
@@ -56,15 +69,21 @@ class JobReadings:
                 self.unassigned_traffic[sample.time_ns] = sample.disks
 
     def assign_traffic(self, own_vms: set[VmId]) -> None:
-        """Add the share of the job's VMs to `storage_traffic`, and note the load of the SANs that they use."""
+        """Note the route of the job's VMs, and the load of the SANs that they use."""
         sans = set(self._storages)
         for time_ns, disks in self.unassigned_traffic.items():
-            rates = disks.task_bytes_per_second
-            self.storage_traffic.add(in_seconds(time_ns), sum(rates[vm] for vm in rates.keys() & own_vms))
+            if route := read_job_route(disks, own_vms):
+                self._add_route(in_seconds(time_ns), route)
             sans.update(san for san, by_vm in disks.job_bytes_per_second.items() if not own_vms.isdisjoint(by_vm))
         self.unassigned_traffic.clear()
         for san in sans:
             self._readings_of(san).collect(own_vms)
+
+    def _add_route(self, seconds: float, route: JobRoute) -> None:
+        """Later routes are dropped, because an undo has taken their time back."""
+        known = self.routes
+        kept = slice(0, int(known.seconds.searchsorted(seconds)), 1 if len(known.routes) < _MAX_ROUTES else 2)
+        self.routes = RouteSeries(np.append(known.seconds[kept], seconds), [*known.routes[kept], route])
 
     def read_load(self, san: SanId, own_vms: set[VmId]) -> LoadSeries:
         """Return the load of a SAN, from a while before the job up to now."""

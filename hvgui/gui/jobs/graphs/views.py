@@ -16,7 +16,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine
-from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.jobs.graphs.route import RouteCard
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.measurements.history import history_of
@@ -62,8 +62,10 @@ class GraphView:
     """The text of the view's button, if there is no room for the graph `above`."""
     heading: str = ""
     """What stands above its graph, if the title on its button doesn't say enough."""
-    bands: Sequence[ShadedBand] = ()
-    """The job's steps. They also lie behind the graph `above`."""
+    route: Sequence[RouteCard] = ()
+    """The cards that stand before the buttons. A view that a card selects has no button."""
+    is_preferred: bool = False
+    """Whether it's shown in place of the first view, until the user selects one. Of several, the last one is."""
     above: Callable[[], GraphView | None] | None = None
     """Returns a second graph, which shares its time axis. It's drawn from samples and the forecast of `metrics`."""
 
@@ -220,6 +222,25 @@ def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve
     written_at = times[min(len(times) - 1, np.flatnonzero(values)[-1] + 1)]
     after_seconds = max(0.0, time_range.seconds - (written_at - now_seconds))
     return curve.with_range(now_seconds, time_range.without(after_seconds))
+
+
+def foreseen_writing_seconds(job: Job[Any]) -> float | None:
+    """Return when the forecast writes its last byte, counted from its start. None: it writes none, or doesn't end."""
+    preview = job.forecast.preview
+    if preview is None or BytesLeft() not in preview.values:
+        return None
+    seconds = preview.seconds
+    left_bytes = preview.values[BytesLeft()]
+    (writing,) = (left_bytes > _NOTHING_BYTES).nonzero()
+    if not len(writing) or writing[-1] + 1 == len(seconds):
+        return None
+    last = writing[-1]
+    latest_seconds = float(seconds[last + 1])
+    if last == 0 or left_bytes[last - 1] <= left_bytes[last]:
+        return latest_seconds
+    # The end falls between two points, and the job keeps its speed until then.
+    bytes_per_second = (left_bytes[last - 1] - left_bytes[last]) / (seconds[last] - seconds[last - 1])
+    return min(latest_seconds, float(seconds[last] + left_bytes[last] / bytes_per_second))
 
 
 def job_seconds(job: Job[Any]) -> float:

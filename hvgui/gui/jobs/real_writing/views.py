@@ -97,7 +97,7 @@ def _wait_view(job: WritingJob[Any]) -> GraphView | None:
         limits.append(LimitLine(usual_seconds, tr("Before: {time}", time=Quantity.LATENCY.text_of(usual_seconds))))
     curves = [Curve(tr("Measured"), ColorRole.PAUSE, line, filled=True)]
     heading = tr("How long other VMs wait for their disks")
-    return GraphView("measured", tr("Wait"), Quantity.LATENCY, lambda: curves, heading=heading, limits=limits)
+    return GraphView("measured", tr("Latency"), Quantity.LATENCY, lambda: curves, heading=heading, limits=limits)
 
 
 def _find_span(job: WritingJob[Any], written: WrittenSoFar) -> Span:

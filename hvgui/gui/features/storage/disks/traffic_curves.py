@@ -2,36 +2,58 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
+import numpy as np
+
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.graphs.load_curves import stacked_curve, with_sharp_edges
-from hvgui.gui.jobs.graphs.load_views import load_view, writing_views
-from hvgui.gui.jobs.graphs.views import GraphView, forecast_line, range_views
+from hvgui.gui.jobs.graphs.views import GraphView, Span, forecast_line, job_seconds
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.measurements.history import history_of
-from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import DiskMetric
 
+_MIN_SECONDS_AHEAD = 30.0
+_SECONDS_BEFORE = 12.0
+_JUMP_SECONDS = 1e-6
+_AXIS_STEP_SECONDS = 10.0
+"""The axis ends on a multiple of this, so that it doesn't change with each new forecast."""
+_LIVE_SECONDS_AFTER = 90.0
+"""For so long after the job, the axis follows the clock. Then it stays on the job."""
 
-def guest_views(
-    job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup], place: StoragePlace | None, writing_bytes: int
-) -> list[GraphView]:
-    """Return what the guest reads and writes, below the VMs that wait. The job's own traffic would dwarf it."""
+
+def guest_views(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> list[GraphView]:
+    """Return what the guest reads and writes, unless that is made up. It shows that the VM runs on."""
     vm = job.cluster.vms[job.vms[0]]
     if job.backend.is_simulated and source_of(job.cluster, Input.DISK_LOAD, vm).is_stand_in:
-        return writing_views(job, [place], writing_bytes, "This job")
-    title = tr("What {vm} reads and writes", vm=vm.name)
-    guest = GraphView("guest", title, Quantity.RATE, partial(_curves, job, traffic, groups), disk_metrics(vm, groups))
-    return [*range_views(job), load_view(job, guest, [place] if writing_bytes else [])]
+        return []
+    guest = GraphView(
+        "load",
+        tr("Traffic"),
+        Quantity.RATE,
+        partial(_curves, job, traffic, groups),
+        disk_metrics(vm, groups),
+        span=partial(_span, job),
+        heading=tr("What {vm} reads and writes", vm=vm.name),
+    )
+    return [guest]
+
+
+def _span(job: Job[Any]) -> Span:
+    ahead_seconds = max(_MIN_SECONDS_AHEAD, job_seconds(job) + _AXIS_STEP_SECONDS / 2)
+    passed_seconds = job.times.now_seconds - job.times.start_seconds
+    ahead_seconds = max(ahead_seconds, min(passed_seconds + 1.0, ahead_seconds + _LIVE_SECONDS_AFTER))
+    ahead_seconds = _AXIS_STEP_SECONDS * math.ceil(ahead_seconds / _AXIS_STEP_SECONDS)
+    return job.times.start_seconds - _SECONDS_BEFORE, job.times.start_seconds + ahead_seconds
 
 
 def _curves(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> list[Curve]:
@@ -44,10 +66,27 @@ def _curves(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) ->
         measured = traffic.line_of(group)
         forecast = EMPTY_LINE
         if job.backend.is_simulated:
-            forecast = forecast_line(job, DiskMetric(vm, group.present))
+            forecast = _steady(forecast_line(job, DiskMetric(vm, group.present)), _job_end_seconds(job))
         if job.backend.is_simulated and job.times.ended_ns is not None:
             # A sample at the very end already has the new disk in use.
             measured = with_sharp_edges(measured, job.times.ended_ns - 1)
         # A new disk takes over a part of the guest's load. Side by side, the VM would seem to get slower.
         curves.append(stacked_curve(group.name, group.role, measured, forecast))
     return curves
+
+
+def _job_end_seconds(job: Job[Any]) -> float:
+    preview = job.forecast.preview
+    if preview is None or preview.duration_seconds is None:
+        return math.inf
+    return job.forecast.start_seconds + preview.duration_seconds
+
+
+def _steady(forecast: Line, end_seconds: float) -> Line:
+    """Return a forecast without the guest's noise: its mean until the job's end, and its mean afterward."""
+    times, rates = forecast
+    is_before = times < end_seconds
+    if not is_before.any() or is_before.all():
+        return times, np.full(len(times), rates.mean() if len(times) else 0.0)
+    corners = np.array([times[0], end_seconds - _JUMP_SECONDS, end_seconds, times[-1] + _JUMP_SECONDS])
+    return corners, np.repeat([rates[is_before].mean(), rates[~is_before].mean()], 2)

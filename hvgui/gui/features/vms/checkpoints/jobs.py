@@ -39,6 +39,7 @@ from hvgui.gui.jobs.backends.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.load_views import load_metrics, writing_views
 from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries
+from hvgui.gui.jobs.graphs.route import JobWords
 from hvgui.gui.jobs.graphs.views import (
     GraphView,
     plain_curve,
@@ -211,7 +212,7 @@ class TakeCheckpointJob(CheckpointJob):
         return with_files(self.cluster, chain_after_taking(self.vm), max_rows=1)
 
     def views(self) -> list[GraphView]:
-        views = writing_views(self, [self._place], memory_to_keep(self.vm, self.cluster), _SAVING_NAME)
+        views = writing_views(self, [self._place], memory_to_keep(self.vm, self.cluster), JobWords(tr(_SAVING_NAME)))
         views += self._week_views(tr("The next week"))
         if not views and not any(self.cluster.vms[vm].state.holds_memory for vm in self.vms if vm in self.cluster.vms):
             return []  # Nothing grows.
@@ -322,7 +323,7 @@ class ApplyCheckpointJob(CheckpointJob):
 
     def views(self) -> list[GraphView]:
         saved_bytes = self._takes_first * memory_to_keep(self.vm, self.cluster)
-        return writing_views(self, [self._place], saved_bytes, _SAVING_NAME)
+        return writing_views(self, [self._place], saved_bytes, JobWords(tr(_SAVING_NAME)))
 
     def chain(self) -> list[ChainStep]:
         """The boxes have their files below them, because some of those are discarded."""
@@ -416,7 +417,7 @@ class DeleteCheckpointJob(CheckpointJob):
         return [self._merge]
 
     def views(self) -> list[GraphView]:
-        views = writing_views(self, [self._place], 0, "Merge")
+        views = writing_views(self, [self._place], 0, JobWords(tr("Merge")))
         # With another checkpoint, the VM's files keep growing.
         is_last = len(self.vm.snapshots) <= 1
         if not views and is_last and self.phase is JobPhase.DRAFTING and not self._is_chain_unknown:

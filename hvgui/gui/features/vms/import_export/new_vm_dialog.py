@@ -22,6 +22,7 @@ from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_fi
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.load_views import writing_views
+from hvgui.gui.jobs.graphs.route import JobWords
 from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
@@ -130,7 +131,7 @@ class NewVmJob(RequestJob):
         vm = self.vm
         if vm is None or (self.request is not None and not self.request.is_fixed):
             return []
-        return writing_views(self, places_of(self.cluster, vm.disks), written_bytes(vm), "New disk")
+        return writing_views(self, places_of(self.cluster, vm.disks), written_bytes(vm), JobWords(tr("New disk")))
 
     def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
         if self._start is not None:

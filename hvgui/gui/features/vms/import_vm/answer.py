@@ -32,7 +32,7 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
-from hvgui.gui.jobs.answers.sentences import with_reasons
+from hvgui.gui.jobs.answers.sentences import with_explanations, with_reasons
 from hvgui.gui.jobs.graphs.storage_contention import is_load_known
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
@@ -98,7 +98,16 @@ def _from_forecast(job: ImportJob) -> Brief:
     elif _copies_unbounded_files(job):
         times = _as_minimums(job, forecast_times(forecast.preview, only_fast_end=True))
     brief = replace(brief, figures=_with_sizes(job, times))
-    return with_reasons(brief, (_where_files_go(job), _memory_left_behind(job)))
+    reasons = (_where_files_go(job), _memory_left_behind(job))
+    if _knows_who_notices(job):
+        return with_explanations(brief, filter(None, reasons))
+    return with_reasons(brief, reasons)
+
+
+def _knows_who_notices(job: ImportJob) -> bool:
+    """If so, the quiet line stays free for that."""
+    harm = job.harm()
+    return harm is not None and harm.slow_disks is not None and bool(harm.slow_disks.remarks())
 
 
 def _copies_unbounded_files(job: ImportJob) -> bool:
@@ -245,7 +254,7 @@ def _while_running(job: ImportJob) -> Brief:
     figures = list(_as_minimums(job, running_times(job)))
     if job.parts.have_active:
         sentence = tr("Copying the files")
-        quiet_line = _where_files_go(job)
+        quiet_line = "" if _knows_who_notices(job) else _where_files_go(job)
         if is_load_known(job, job.place):
             figures += speed_figures(job)
         figures += islice(_sizes(job), max(0, _MAX_FIGURES - len(figures)))

@@ -16,11 +16,12 @@ from hvgui.gui.features.vms.import_vm.cards import ImportCards
 from hvgui.gui.features.vms.import_vm.identities import ShownCopy
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.source import SourceField
-from hvgui.gui.features.vms.import_vm.views import import_views
 from hvgui.gui.features.vms.import_vm.vm_list import ImportList
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.jobs.graphs.graph import JobGraph
-from hvgui.gui.jobs.graphs.views import space_views
+from hvgui.gui.jobs.graphs.load_views import with_space, writing_views
+from hvgui.gui.jobs.graphs.route import JobWords
+from hvgui.gui.jobs.graphs.views import GraphView, space_views
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.views import measured_views
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
@@ -141,11 +142,17 @@ class ImportGraphs(QWidget):
         place = job.place
         change = NO_CHANGE if place is None else space_change(job, place)
         if job.written is None:
-            self.graph.show_views(import_views(job, change), job_bands(job.measured_imports, job.bridge.time_ns))
+            self.graph.show_views(_storage_views(job, change), job_bands(job.measured_imports, job.bridge.time_ns))
         else:
             self.graph.show_views([*measured_views(job, job.written), *space_views(job, place, change)])
         if place is not None:
             self.graph.show_space(place, change, focus=())
+
+
+def _storage_views(job: ImportJob, change: SpaceChange) -> list[GraphView]:
+    size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
+    words = JobWords(tr("Copy"), tr("original"), tr("copy"))
+    return with_space(job, writing_views(job, [job.place, *job.sources], size_bytes, words), job.place, change)
 
 
 def space_change(job: ImportJob, place: StoragePlace) -> SpaceChange:

@@ -6,18 +6,20 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.storage.offloading import zeroing_offload
 from hvgui.gui.features.storage.disks.add_disk.guest_card import GuestCard
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.jobs.graphs.graph import JobGraph
-from hvgui.gui.jobs.graphs.load_views import with_space
-from hvgui.gui.jobs.graphs.views import space_views
+from hvgui.gui.jobs.graphs.load_views import with_space, writing_views
+from hvgui.gui.jobs.graphs.route import JobWords
+from hvgui.gui.jobs.graphs.views import GraphView, range_views, space_views
 from hvgui.gui.jobs.real_writing.views import measured_views
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
 
 
@@ -45,8 +47,7 @@ class AddDiskGraphs(QWidget):
         self.slots.show_vm(job.cluster, job.vm_afterward, job.filled_shares())
         change = space_change(job)
         if job.written is None:
-            views = guest_views(job, job.traffic, job.traffic_groups(), job.place, job.added.writing_bytes)
-            views = with_space(job, views, job.place, change)
+            views = with_space(job, _storage_views(job), job.place, change)
         else:
             views = [*measured_views(job, job.written), *space_views(job, job.place, change)]
         self.guest.setVisible(not views)
@@ -54,6 +55,20 @@ class AddDiskGraphs(QWidget):
         other_jobs = jobs_of(job.bridge, job.vm.id) if job.written is None else []
         self.graph.show_views(views, job_bands(other_jobs, job.bridge.time_ns))
         self.graph.show_space(job.place, change, focus=job.vms)
+
+
+def _storage_views(job: AddDiskJob) -> list[GraphView]:
+    """Return the route and the storage of a job that fills a file with zeros, or else the guest's own traffic."""
+    of_guest = guest_views(job, job.traffic, job.traffic_groups())
+    zeroed = (disk for disk in job.added.created if not zeroing_offload(job.cluster, disk).is_metadata_only)
+    if not job.added.writing_bytes or not any(zeroed):
+        return [*range_views(job), *of_guest]
+    volume = job.place.name_in(job.cluster) if job.place.volume in job.cluster.volumes else ""
+    words = JobWords(counted(len(job.added.created), "New disk", "New disks"), destination=volume)
+    views = writing_views(job, [job.place], job.added.writing_bytes, words)
+    if views and job.backend.is_simulated:
+        return views
+    return [*views, *of_guest]  # On a followed cluster, that is the only traffic that is measured.
 
 
 def space_change(job: AddDiskJob) -> SpaceChange:
