@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from functools import cached_property
+from typing import TYPE_CHECKING
+
 from PySide6.QtCore import QEvent, QObject, QPoint, QSize, Qt
 from PySide6.QtWidgets import (
     QFrame,
@@ -14,9 +17,11 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.announcer import NewsAnnouncer
 from hvgui.gui.widgets.controls import Label, hbox, selectable, spring, vbox
 from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon
+
+if TYPE_CHECKING:
+    from hvgui.gui.widgets.announcer import NewsAnnouncer
 
 _INFORMATION = (Ink.ACCENT, Rating.IN_PROGRESS, Rating.GOOD)
 _MAX_LINES = 4
@@ -37,7 +42,6 @@ class NoticeBar(QFrame):
         self.setObjectName("notice")
         self.setProperty("role", "notice")
         self._lines: list[str] = []
-        self._news = NewsAnnouncer(self)
         self._icon = ToneIcon(self, pixels=20)
         self._text = selectable(Label(parent=self, name="notice text"))
         self._text.setWordWrap(True)
@@ -51,6 +55,12 @@ class NoticeBar(QFrame):
             hbox((self._icon, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
         )
         self.hide()
+
+    @cached_property
+    def _news(self) -> NewsAnnouncer:
+        from hvgui.gui.widgets.announcer import NewsAnnouncer  # noqa: PLC0415  the first paint doesn't need it
+
+        return NewsAnnouncer(self)
 
     @property
     def text(self) -> str:

@@ -33,7 +33,6 @@ from PySide6.QtWidgets import (
 from hvgui.gui.style.plain_text import draw_as_text
 from hvgui.gui.style.screen_fit import is_on_wayland, keep_on_screen, move_on_screen, shrink_to_screen
 from hvgui.gui.style.translate import tr
-from hvgui.gui.style.window_edge import give_edge
 
 _NUMBER_MARGIN = 6
 
@@ -65,6 +64,8 @@ class ApplicationStyle(QProxyStyle):
             # object for it. Keeping that one crashes PySide when the dialog is deleted.
             keep_on_screen(target)
             if isinstance(target, QDialog) and is_on_wayland():
+                from hvgui.gui.style.window_edge import give_edge  # noqa: PLC0415  the first paint doesn't need it
+
                 give_edge(target)
         super().polish(target)
 
