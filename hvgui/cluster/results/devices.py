@@ -38,6 +38,7 @@ class DeviceLoad(NamedTuple):
     """How busy a device is. Of a link, which sends and receives at once, the busier direction counts."""
 
     max_bytes_per_second: float
+    """Infinite for a path without a speed of its own, which only has that of its SAN."""
     transfer_bytes_per_second: float
     """The traffic of all transfers, which is without the guests' direct access."""
     busy_share: float

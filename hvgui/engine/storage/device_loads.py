@@ -12,6 +12,8 @@ from hvgui.cluster.values.ids import VmId
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
+_FULL_SHARE = 0.9999
+
 
 def read_routes(world: World, flows: Mapping[VmId, int]) -> tuple[dict[VmId, TaskRoute], dict[Device, DeviceLoad]]:
     """Return the route of each VM's flow, and the load of all their devices."""
@@ -46,9 +48,13 @@ def _load_of(world: World, row: int) -> DeviceLoad:
     sharing = world.flows.sharing
     max_bytes_per_second = world.rows.capacity(world.cluster, row)
     transfers = sum(sharing.traffic(row).values())
-    is_full = sharing.levels[row] < inf
-    busy_share = 1.0
-    if not is_full and max_bytes_per_second:
-        guests = max_bytes_per_second - sharing.capacities[row]  # `io.share` has taken off their traffic.
-        busy_share = min(1.0, (guests + transfers) / max_bytes_per_second)
-    return DeviceLoad(max_bytes_per_second, transfers, busy_share, is_full)
+    if row in world.rows.paths:
+        _, san = world.rows.paths[row]
+        if max_bytes_per_second == world.cluster.sans[san].bytes_per_second:
+            return DeviceLoad(inf, transfers, busy_share=0.0, is_full=False)
+    room = sharing.capacities[row]  # `io.share` has taken off the guests' traffic.
+    # Of two devices with the same room, only one gets a level.
+    if sharing.levels[row] < inf or transfers >= _FULL_SHARE * room:
+        return DeviceLoad(max_bytes_per_second, transfers, busy_share=1.0, is_full=True)
+    busy_share = 1.0 - (room - transfers) / max_bytes_per_second
+    return DeviceLoad(max_bytes_per_second, transfers, busy_share, is_full=False)

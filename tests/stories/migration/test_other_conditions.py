@@ -6,6 +6,7 @@ import random
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QToolTip
 
@@ -26,6 +27,8 @@ from hvgui.lab.forecasts.migration_experiment import Notice
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.vms.correct_size_and_writes import CorrectMemoryWrites
+from tests.harness.engine.engine_world import guest, lab_record
 from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.migrate_dialog import has_both_forecasts
 from tests.harness.window.newcomer import Newcomer
@@ -286,3 +289,13 @@ def test_refused_speed_has_no_verdict_even_before_enter(user: Newcomer) -> None:
     assert view.experiment.wanted.link_bytes_per_second == 10 * GIGABIT
     assert view.copy_result.isEnabled()
     assert view.veil.isHidden()
+
+
+@pytest.mark.thorough
+def test_speeds_are_tried_although_the_writes_of_the_vm_cannot_be_set(qtbot, furnished) -> None:
+    vm = guest(0)
+    idle = replace(vm, memory=replace(vm.memory, regions=()))
+    user = Newcomer(qtbot, furnished(lab_record(idle)))
+    _, view = open_experiment(user)
+    assert CorrectMemoryWrites(idle.id, MEMORY_WRITES.high).refusals(user.cluster)
+    user.until(lambda: view.experiment.track(LINK_SPEEDS).is_complete)

@@ -29,6 +29,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
 from tests.harness.engine.engine_world import NODE1, NODE2
 from tests.harness.engine.storage_labs import LUN2, SAN, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.inventories.places_with_space import inventory_with, lab_from
 from tests.harness.window.cut_text import cut_painted_texts
 from tests.harness.window.live_dialogs import pause
 from tests.harness.window.migrate_dialog import open_migrate_dialog
@@ -164,6 +165,8 @@ def test_storage_job_shows_its_route_its_limit_and_its_bytes(qtbot, furnished, n
     cards = graph.route.shown
     assert [card.title[: len(title)] for card, title in zip(cards, case.cards, strict=True)] == case.cards
     assert [card.title[: len(case.limit)] for card in cards if card.text == "Limits the speed"] == [case.limit]
+    if not case.lab.get("has_slow_paths"):
+        assert {card.text for card in cards if card.title.startswith("Path")} <= {"As fast as the storage"}
     assert graph.chart.accessibleName().startswith(f"Traffic of {case.shown}")
     assert "0 B/s" not in graph.chart.accessibleDescription()
     assert cut_painted_texts(dialog) == []
@@ -224,6 +227,7 @@ def test_migration_draws_its_own_traffic_beside_a_guest_that_sends_more(qtbot, f
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     dialog.graphs.buttons[dialog.graphs.network].click()
     dialog.redraw()
+    qtbot.waitUntil(lambda: dialog.brief().outcome == "VM00 moves to NODE2. The network limits the speed.")
     foreseen = dialog.graphs.network.curve("Migration").forecast
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.RUNNING)
@@ -272,3 +276,28 @@ def test_parallel_copies_are_named_beside_tasks(qtbot, furnished):
     qtbot.waitUntil(lambda: len(dialog.job.running_tasks()) == 2)
     (chip,) = running_jobs(app.window.panes.cluster_view)
     assert chip.title.endswith(", ".join(names))
+
+
+@pytest.mark.thorough
+def test_forecast_of_a_dynamic_disk_clears_no_vms_for_a_fixed_one(qtbot, furnished):
+    dialog = opened(qtbot, furnished(two_sans()), "vm.add-disk")
+    graph = forecast(qtbot, dialog)
+    dialog.form["disk kind"].value = DiskKind.FIXED
+    dialog.redraw()
+    assert not dialog.job.forecast.is_current
+    assert graph.view.note == ""
+
+
+@pytest.mark.thorough
+def test_assumed_speed_gets_no_percentage_and_marks_the_time_of_the_result(qtbot, furnished, tmp_path):
+    app = furnished(lab_from(inventory_with("drive", 800 * GIB), tmp_path).world.cluster.record())
+    dialog = add_disk(qtbot, app)
+    graph = forecast(qtbot, dialog)
+    assert [(card.text, card.busy_share, card.is_limit) for card in graph.route.shown] == [
+        ("Speed assumed", None, False)
+    ]
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.RUNNING)
+    app.bridge.skip_to(nanoseconds(200))
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
+    assert dialog.brief().figures[0].label == "in all (assumed)"

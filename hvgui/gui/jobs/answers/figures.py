@@ -8,11 +8,12 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Phase
+from hvgui.cluster.records.tasks import Guess, Phase
 from hvgui.cluster.results.brief import Countdown, Figure
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.measurements.time_ranges import range_of_task
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, rating_of_share
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
@@ -23,6 +24,7 @@ from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
 
+_MEASURED_GUESSES = (Guess.EARLIER_COPIES, Guess.TIMED_JOBS, Guess.TIMED_IMPORTS)
 _SHORTEST_SECONDS = 0.5
 
 
@@ -39,6 +41,15 @@ def whole_time(seconds: float, time_range: TimeRange | None = None) -> Figure:
     if seconds < _SHORTEST_SECONDS:
         return TooShortTime(tr("< 1 s"), tr("in all"))
     return Figure(format_time_left(seconds), tr("in all"))
+
+
+def mark_if_speed_is_assumed(job: Job[Any], time: Figure) -> Figure:
+    """Mark the time that a job took in a lab which has had to assume one speed for a real storage."""
+    if not job.backend.is_simulated:
+        return time
+    ranges = (range_of_task(job.cluster, task) for task in job.parts.tasks)
+    is_assumed = any(time_range is not None and time_range.guess not in _MEASURED_GUESSES for time_range in ranges)
+    return replace(time, label=marked(time.label, is_assumed))
 
 
 def mark_as_minimum(time: Figure) -> Figure:

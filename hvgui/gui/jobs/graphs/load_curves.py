@@ -162,8 +162,10 @@ def wait_curves(job: Job[Any], storages: Sequence[SharedStorage]) -> list[Curve]
         name = storage.san.name if len(storages) > 1 else tr("Estimate")
         past = with_jumps(_past_line(job, storage, storage.past.latency_seconds))  # for earlier jobs
         future = _future_line(job, storage, storage.forecast.latency_seconds)
-        is_known = len(past[1]) and not np.isnan(past[1][-1])
-        curves.append(Curve(name, role, past, future, figure=format_wait(past[1][-1]) if is_known else None))
+        figure = ""  # Before and after the job, the present would be taken for the estimate of its harm.
+        if job.phase.is_active and len(past[1]) and not np.isnan(past[1][-1]):
+            figure = format_wait(past[1][-1])
+        curves.append(Curve(name, role, past, future, figure=figure))
     edges = tuple(_range_edge(job, storages[0], end) for end in (0, 1))
     curves[0] = replace(curves[0], edges=edges, edge_labels=(tr("low"), tr("high")), writes_edge_labels=False)
     if worst := storages[0].worst:

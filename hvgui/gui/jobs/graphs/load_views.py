@@ -54,6 +54,7 @@ from hvgui.gui.jobs.graphs.views import (
     writes_anything,
 )
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.space.space_parts import SpaceChange
 from hvgui.gui.style.translate import counted, tr
@@ -256,6 +257,8 @@ def _why_no_wait(job: Job[Any], storages: Sequence[SharedStorage]) -> str:
     """Return the sentence in place of the wait. Empty: it isn't known what the job does to other VMs."""
     if is_latency_assumed(job.cluster):
         return ""  # A guess doesn't clear the other VMs.
+    if job.phase is JobPhase.DRAFTING and not job.forecast.is_current:
+        return ""  # Nor does the forecast of other choices.
     loads = [load for storage in storages if (load := storage.worst)]
     if not any(load.job_bytes_per_second for load in loads):
         return ""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import Any, NamedTuple
 
 from hvgui.cluster.cluster import Cluster
@@ -87,7 +88,11 @@ def _card_of(job: Job[Any], route: JobRoute, stop: Stop, role: str) -> RouteCard
     if _is_paced(cluster, stop.device):
         why = tr("The job runs at the pace of earlier jobs, whose times or speeds were entered or measured.")
         return RouteCard(title, tr("As fast as earlier jobs"), explanation=why)
-    if not _is_speed_known(cluster, stop.device):
+    has_own_speed = stop.load.max_bytes_per_second < inf
+    if not has_own_speed and not is_imported(cluster):
+        why = tr("It has no speed of its own in this lab, so it never limits a job.")
+        return RouteCard(title, tr("As fast as the storage"), explanation=why)
+    if not has_own_speed or not _is_speed_known(cluster, stop.device):
         why = tr("Its speed wasn't read or entered, so hvgui can't tell how busy it is.")
         return RouteCard(title, tr("Speed assumed"), explanation=why)
     explanation = tr("It carries up to {rate}.", rate=format_rate(stop.load.max_bytes_per_second))
@@ -141,9 +146,6 @@ def _is_speed_known(cluster: Cluster, device: Device) -> bool:
     node = NodeId(device.node or 0)
     if device.kind is DeviceKind.LINK:
         return source_of(cluster, Input.LINK_SPEED, cluster.links[(node, NetworkId(device.number))]).is_known
-    san = cluster.sans[SanId(device.number)]
-    if device.kind is DeviceKind.PATH and is_imported(cluster):
-        # No inventory has the speed of a path. Until one is entered, it has that of its SAN.
-        path = cluster.paths.get((node, san.id))
-        return path is not None and path.bytes_per_second != san.bytes_per_second
-    return source_of(cluster, Input.STORAGE_SPEED, san).is_known
+    if device.kind is DeviceKind.PATH:
+        return True  # No inventory has the speed of a path, so one of its own was entered.
+    return source_of(cluster, Input.STORAGE_SPEED, cluster.sans[SanId(device.number)]).is_known

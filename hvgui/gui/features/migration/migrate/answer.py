@@ -29,7 +29,7 @@ from hvgui.gui.features.migration.migrate import sentences
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison, compare, judged_on
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import WHERE_TIME_GOES, with_remarks
-from hvgui.gui.features.migration.migrate.speed import speed_text
+from hvgui.gui.features.migration.migrate.speed import limit_text, speed_text
 from hvgui.gui.jobs.answers.figures import speed, time_left
 from hvgui.gui.jobs.answers.rated_answer import remaining_risks
 from hvgui.gui.jobs.part import JobPart
@@ -140,6 +140,7 @@ def _forecast(job: MigrateJob) -> Brief:
         knows_clients=job.backend.is_simulated,
         is_real=is_imported(job.cluster),
         is_counted=counts_clients(job.cluster, (job.shown_vm,)),
+        limit=limit_text(job),
     )
 
 

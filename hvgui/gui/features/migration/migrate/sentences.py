@@ -83,8 +83,12 @@ def brief_before(
     knows_clients: bool = True,
     is_real: bool = False,
     is_counted: bool = True,
+    limit: str = "",
 ) -> Brief:
-    """Word the forecast's harm. Its caller adds the caveats. Nothing measures the clients of a followed cluster."""
+    """Word the forecast's harm. Its caller adds the caveats. Nothing measures the clients of a followed cluster.
+
+    `limit`: the sentence on what makes it take as long as it does.
+    """
     if forecast.result in ("failed", "refused"):
         return Brief(will_fail(forecast.message), Rating.BAD)
     if forecast.result == "unfinished":
@@ -106,7 +110,7 @@ def brief_before(
     return replace(
         answer,
         remarks=tuple(Remark(Rating.WARNING, loss) for loss in losses if loss != as_sentence(answer.sentence)),
-        outcome=tr("{vm} moves to {node}.", vm=vm, node=node),
+        outcome=tr("{vm} moves to {node}. {limit}", vm=vm, node=node, limit=limit).rstrip(),
         figures=(time, blackout_figure(blackout, label, is_noticed=bool(harm.vms))),
     )
 

@@ -12,7 +12,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.model.labels.figures import has_assumed_link
@@ -30,6 +30,15 @@ _LIMITS = {
     SpeedLimit.COMPRESSION: "The link is faster, but hvgui estimates that compression can't keep up.",
     SpeedLimit.SMB_LIMIT: "The link is faster, but the bandwidth limit for SMB allows no more.",
     SpeedLimit.PLATFORM: "The link is faster, but this lab limits the speed of migrations.",
+}
+_SHORT_LIMITS = {
+    SpeedLimit.LINK: "The network limits the speed.",
+    SpeedLimit.SHARED_LINK: "The shared network limits the speed.",
+    SpeedLimit.LATENCY: "Latency limits the speed.",
+    SpeedLimit.STREAM: "One connection limits the speed.",
+    SpeedLimit.COMPRESSION: "Compression limits the speed.",
+    SpeedLimit.SMB_LIMIT: "The SMB limit sets the speed.",
+    SpeedLimit.PLATFORM: "This lab limits the speed.",
 }
 _MEASURED_SMB = "hvgui assumes this speed because past migrations over SMB weren't faster."
 
@@ -68,6 +77,24 @@ def speed_text(job: MigrateJob, scene: MigrationScene) -> str:
         return marked(speed)
     ended_task = scene.expected or task
     return " ".join(filter(None, (speed, tr(limit), shrinking_text(ended_task.result))))
+
+
+def limit_text(job: MigrateJob) -> str:
+    """Return a few words on what makes a live migration take as long as its forecast. Empty: that rests on a guess."""
+    scene = job.scene()
+    task = None if scene is None else scene.expected
+    if scene is None or task is None or task.result is None or not task.result.memory_passes:
+        return ""
+    if has_assumed_link(job.cluster, task) or rests_on_stand_in(job.cluster, scene.vm, Input.VM_MEMORY):
+        return ""
+    first_pass = task.result.memory_passes[0]
+    setup_seconds = in_seconds(first_pass.started_ns - (task.started_ns or task.asked_ns))
+    if first_pass.number == 1 and setup_seconds > task.result.duration_seconds / 2:
+        return tr("Setting up its memory there takes longest.")
+    progress = _middle_of_forecast(scene)
+    if progress is None or progress.limit is None:
+        return ""
+    return tr(_SHORT_LIMITS[progress.limit])
 
 
 def _middle_of_forecast(scene: MigrationScene) -> MigrationProgress | None:

@@ -12,7 +12,7 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.steps import seconds_of
-from hvgui.gui.jobs.answers.figures import time_figures, whole_time
+from hvgui.gui.jobs.answers.figures import mark_if_speed_is_assumed, time_figures, whole_time
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Preview
@@ -58,7 +58,8 @@ def result_times(job: ImportJob) -> list[Figure]:
     """Return how long the copy took, and then the start if there was one."""
     starts = [new.start for new in job.new_vms if new.start is not None]
     copy_seconds = seconds_of(job.parts.tasks) or 0.0
-    return _with_start(whole_time(copy_seconds), _start_seconds([*job.parts.tasks, *starts]))
+    copy_time, *start = _with_start(whole_time(copy_seconds), _start_seconds([*job.parts.tasks, *starts]))
+    return [mark_if_speed_is_assumed(job, copy_time), *start]
 
 
 def _start_seconds(tasks: Sequence[Task]) -> float:

@@ -106,7 +106,7 @@ def _give_reason(vm: str, forecast: ExperimentForecast, result: MigrationResult)
     if notice is Notice.YES:
         return _explain_long_blackout(vm, result, cause)
     if cause:
-        return tr("A faster network wouldn't help: {cause}.", cause=cause)
+        return tr("A network faster than this wouldn't help: {cause}.", cause=cause)
     return tr("The blackout would be short.")
 
 

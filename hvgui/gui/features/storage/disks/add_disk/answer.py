@@ -24,7 +24,13 @@ from hvgui.gui.features.storage.disks.add_disk.graphs import space_change
 from hvgui.gui.features.storage.disks.add_disk.guest_card import has_kept_running
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.disk_traffic import drive_letters
-from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures, whole_time
+from hvgui.gui.jobs.answers.figures import (
+    mark_if_speed_is_assumed,
+    space_figures,
+    speed_figures,
+    time_figures,
+    whole_time,
+)
 from hvgui.gui.jobs.answers.sentences import (
     forecast_seconds,
     problem_remarks,
@@ -172,7 +178,7 @@ def _result(job: AddDiskJob, view: ClusterView | None) -> Brief:
         next_steps.append(tr("The guest can use {letters} now.", letters=letters))
     elif job.vm.is_running and any(map(is_blank, new_disks)):
         next_steps.append(counted(count, "Initialize it in Disk Management.", "Initialize them in Disk Management."))
-    times = (_mark_formatting(job, time) for time in time_figures(job))
+    times = (_mark_formatting(job, mark_if_speed_is_assumed(job, time)) for time in time_figures(job))
     answer = brief_of(headline, Rating.GOOD, _lasting_trouble(job), figures=(*times, *_space_left(job)))
     return replace(answer, outcome=" ".join(filter(None, (answer.outcome, *next_steps))))
 
