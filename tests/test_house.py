@@ -31,8 +31,8 @@ TOP = Path(__file__).resolve().parents[1]
 SOURCES = sorted((TOP / "hvgui").rglob("*.py"))
 NAMES_OF_OTHER_PROGRAMS = {"find_dirty_block", "migration_iteration_run", "ram_save_pending"}
 """Functions of QEMU that docstrings name as sources."""
-CODES_WITHOUT_A_PROBLEM = {"unmet-demand", "missing-parent"}
-"""One ties a needed fact to a forecast's condition. The checks after a failed step add the other to a warning."""
+CODES_WITHOUT_A_PROBLEM = {"missing-parent"}
+"""The checks after a failed step add it to a warning."""
 TEXT = {
     ".py",
     ".toml",

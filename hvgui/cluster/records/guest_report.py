@@ -50,6 +50,8 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The highest single reading of the guest's memory demand. None: there is none besides the VM's load."""
     listed_demand_bytes: int | None = None
     """The peak of the demand that a table gave the VM, once the lab has replaced that. 0: it isn't from the table."""
+    demand_bound_bytes: int | None = None
+    """The most that the guest can have demanded, if its history only gives an upper bound for its peak."""
 
 
 NOTHING_REPORTED = GuestReport()

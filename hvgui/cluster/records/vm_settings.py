@@ -432,6 +432,14 @@ class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return msgspec.structs.replace(self, **changes) if changes else self
 
 
+class UsualDemand(msgspec.Struct, frozen=True, gc=False):
+    """A guest's own memory demand, which is put aside while another one is played."""
+
+    curve: LoadCurve
+    startup_bytes: int
+    """The startup memory that the curve is a share of. The VM may have got another since."""
+
+
 class VideoStream(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A video that a client plays from the VM. It stalls when its buffer is empty."""
 

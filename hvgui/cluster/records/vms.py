@@ -45,6 +45,7 @@ from hvgui.cluster.records.vm_settings import (
     StartDevice,
     StopAction,
     TpmGuardian,
+    UsualDemand,
 )
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId, WordedState
@@ -312,6 +313,8 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The Dynamic Memory that waits for the balloon: see `rules/vms/memory_surplus.py`."""
     started_ns: int | None = None
     """When the simulation started or restored the VM. None: it's off, or the lab hasn't recorded its start."""
+    usual_demand: UsualDemand | None = None
+    """Set while the memory demand in `load` is only played: see `rules/vms/played_demand.py`."""
 
     @property
     def has_unknown_fault(self) -> bool:

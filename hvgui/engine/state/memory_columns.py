@@ -156,6 +156,10 @@ class MemoryColumns(VmColumns):
         """End the first settling of the guests whose memory could have moved in the last second, and didn't."""
         self.settling &= self.moving | ~self.can_change
 
+    def end_settling(self) -> None:
+        """Take the running guests for ones that came to rest long ago, so that their balloons wait."""
+        self.settling &= ~self.can_change
+
     # Changes of the records
 
     def update_vm(self, cluster: Cluster, vm: VirtualMachine, *, stands_still: bool = False) -> None:

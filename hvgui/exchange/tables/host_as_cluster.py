@@ -19,6 +19,7 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.knowledge.facts import fact_name, gap_of
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, format_bytes, format_link_speed
@@ -102,7 +103,7 @@ def _listed_vm(vm: VirtualMachine) -> ListedVm:
         is_on=vm.state.holds_memory,
         is_template=vm.is_template,
         guest_memory=vm.memory,
-        load=vm.load,
+        load=with_usual_demand(vm).load,
     )
 
 

@@ -22,12 +22,16 @@ _MIN_RAMP_MARGIN_SECONDS = 30.0
 
 
 def choose_span(curve: LoadCurve, now_seconds: float) -> tuple[float, float]:
-    """Return the span that shows a pattern: a day, or a few periods. It only moves once the present has left it."""
+    """Return the span that shows a pattern: a day, or a few periods.
+
+    It never reaches into the past, in which the guest may have had another demand.
+    """
+    start_seconds = float(math.floor(now_seconds))
     period_seconds = curve.period_seconds
     length_seconds = DAY_SECONDS
     if curve.kind is CurveKind.RAMP:
         margin_seconds = max(_MIN_RAMP_MARGIN_SECONDS, period_seconds / 2)
-        return max(0.0, curve.peak_seconds - margin_seconds), curve.peak_seconds + period_seconds + margin_seconds
+        return start_seconds, max(start_seconds, curve.peak_seconds + period_seconds) + margin_seconds
     if curve.kind is CurveKind.BURSTY and curve.burst_share:
         length_seconds = period_seconds * math.ceil(min(_MAX_BURST_PERIODS, _BURSTS / curve.burst_share))
     elif curve.kind is CurveKind.DAILY:
@@ -35,9 +39,9 @@ def choose_span(curve: LoadCurve, now_seconds: float) -> tuple[float, float]:
     elif curve.kind is CurveKind.RECORDED and curve.recorded:
         cycle_seconds = period_seconds * len(curve.recorded)
         if cycle_seconds > DAY_SECONDS:
-            return _next_day_with_peak(curve, now_seconds)
-        length_seconds = _length_for_cycle(cycle_seconds)
-    start_seconds = now_seconds - now_seconds % length_seconds
+            start_seconds = max(start_seconds, _next_day_with_peak(curve, now_seconds))
+        else:
+            length_seconds = _length_for_cycle(cycle_seconds)
     return start_seconds, start_seconds + length_seconds
 
 
@@ -48,7 +52,7 @@ def calculate_course(curve: LoadCurve, vm: VmId, random_key: int, span: tuple[fl
     ticks = range(math.floor(start_seconds), math.ceil(end_seconds), step_seconds)
     curves = Curves(Use.MEMORY, [replace(curve, noise=0.0)], vms=np.array([vm], dtype=np.int64))
     values = curves.values(random_key, ticks.start, len(ticks), step_seconds)[:, 0]
-    # The value at the very end would already be that of the next span.
+    # The value at the very end would already be that of the next day.
     return np.append(ticks, float(end_seconds)), np.append(values, values[-1])
 
 
@@ -56,10 +60,9 @@ def _length_for_cycle(cycle_seconds: float) -> float:
     return max(cycle_seconds, min(DAY_SECONDS, _PERIODS * cycle_seconds))
 
 
-def _next_day_with_peak(curve: LoadCurve, now_seconds: float) -> tuple[float, float]:
-    today_seconds = now_seconds - now_seconds % DAY_SECONDS
-    first_step = math.floor(today_seconds / curve.period_seconds)
+def _next_day_with_peak(curve: LoadCurve, now_seconds: float) -> float:
+    """Return the midnight before a recording's next peak."""
+    first_step = math.floor(now_seconds / curve.period_seconds)
     steps_to_peak = int(np.roll(curve.recorded, -first_step).argmax())
-    peak_seconds = max(today_seconds, (first_step + steps_to_peak) * curve.period_seconds)
-    start_seconds = peak_seconds - peak_seconds % DAY_SECONDS
-    return start_seconds, start_seconds + DAY_SECONDS
+    peak_seconds = (first_step + steps_to_peak) * curve.period_seconds
+    return peak_seconds - peak_seconds % DAY_SECONDS

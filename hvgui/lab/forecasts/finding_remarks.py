@@ -27,6 +27,7 @@ from hvgui.requests.core.problems import (
     BLIND_SPOT,
     FILLS_VOLUME,
     MAXIMUM_ABOVE_NODE,
+    PEAK_ABOVE_MEANS,
     GrowthOfOthers,
     Problem,
     Severity,
@@ -152,6 +153,6 @@ def _rating_of(problem: Problem, notes: Collection[str]) -> Rating:
         return Rating.BAD
     if leaves_answer_gray(problem):
         return Rating.UNKNOWN
-    if problem.code == MAXIMUM_ABOVE_NODE or problem.code in notes or isinstance(problem, GrowthOfOthers):
+    if problem.code in (MAXIMUM_ABOVE_NODE, PEAK_ABOVE_MEANS, *notes) or isinstance(problem, GrowthOfOthers):
         return Rating.IN_PROGRESS
     return Rating.WARNING

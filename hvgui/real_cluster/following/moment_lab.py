@@ -47,7 +47,9 @@ def world_of_moment(record: ClusterRecord, at_second: int) -> World:
     record = with_causes(_without_work(replace(record, vms=tuple(vms))))
     if record.profile.delays_balloon:
         record = replace(record, vms=tuple(map(with_read_surplus, record.vms)))
-    return new_world(with_running_timers(record, at_second * NANOSECONDS), 1, at_second=at_second)
+    world = new_world(with_running_timers(record, at_second * NANOSECONDS), 1, at_second=at_second)
+    world.memory.end_settling()
+    return world
 
 
 def record_for_lab(

@@ -248,6 +248,11 @@ def _removal_problems(cluster: Cluster, vm: VirtualMachine, size_bytes: int) -> 
         yield Problem("memory-in-use", text, "Enter a larger size, or shut it down first.")
 
 
+def lowers_minimum(before: MemorySettings, after: MemorySettings) -> bool:
+    """Return whether new settings let the balloon take a guest further down than before."""
+    return after.dynamic and after.least_bytes < before.least_bytes
+
+
 def takes_more_memory(before: MemorySettings, after: MemorySettings) -> bool:
     """Return whether new settings can leave the cluster less memory in reserve."""
     return (

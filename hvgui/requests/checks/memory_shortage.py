@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import dataclasses
 import math
-from dataclasses import dataclass
 
 from msgspec.structs import replace
 
@@ -21,17 +21,18 @@ from hvgui.cluster.rules.vms.peak_demand import (
     forget_past_demand,
     may_demand_more,
 )
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.rules.vms.shortage_times import ALWAYS, ShortageTimes, describe_times_above
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.entered_values import ENTERABLE
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.problems import PEAK_ABOVE_MEANS, Problem, warning
 from hvgui.requests.core.request import Request
 
 DEMAND_ABOVE_LIMIT = "demand-above-limit"
 
 
-@dataclass(frozen=True)
+@dataclasses.dataclass(frozen=True)
 class MemoryShortage:
     """A demand above the maximum of a VM, or above its static memory. A smaller buffer is no shortage."""
 
@@ -43,6 +44,10 @@ class MemoryShortage:
     """None: only a single reading is above the limit."""
     cure: MemorySettings | None
     """Settings with enough memory. None: the VM can't have that much."""
+    is_put_aside: bool = False
+    """Whether the demand is the guest's usual one, while another is played."""
+    usual_peak: PeakDemand | None = None
+    """If the demand is played, the peak of a usual one that is above the limit too."""
 
     @property
     def limit_name(self) -> str:
@@ -54,6 +59,8 @@ class MemoryShortage:
         """A few words that say when the VM is short."""
         name = self.vm.name
         has_limit = self.vm.is_running and self.settings.most_bytes == self.vm.memory.settings.most_bytes
+        if self.is_put_aside:
+            return f"{name} will be short at its usual load"
         lowest_bytes = self.vm.load.memory.lowest * self.peak.startup_bytes
         if self.times is None and not is_starving(lowest_bytes, self.settings.most_bytes):
             return f"{name} was short of memory" if has_limit else f"{name} will be short at its peak"
@@ -66,15 +73,23 @@ class MemoryShortage:
         """The sentence that says for how long."""
         if self.times is None:
             return f"A reading exceeds its {self.limit_name}. It isn't known for how long."
+        how_long = self.times.how_long
+        if self.is_put_aside and self.times.when:
+            how_long = f"{self.times.when}, {how_long}"  # The headline has no room for the time.
         if self.peak.basis is DemandBasis.HOURLY_MEANS:
-            return f"Its hourly means exceed its {self.limit_name} {self.times.how_long}."
-        return f"It needs more than its {self.limit_name} {self.times.how_long}."
+            return f"Its hourly means exceed its {self.limit_name} {how_long}."
+        return f"It needs more than its {self.limit_name} {how_long}."
 
     @property
     def comparison(self) -> str:
         """The sentence with both sizes."""
         peak, limit = format_compared_bytes(self.peak.size_bytes, self.settings.most_bytes)
-        return f"Its {name_peak(self.peak)} is {peak}, and its {self.limit_name} {limit}."
+        if self.vm.usual_demand is None:
+            return f"Its {name_peak(self.peak)} is {peak}, and its {self.limit_name} {limit}."
+        played = f"The played demand reaches {peak}, and its {self.limit_name} is {limit}."
+        if self.usual_peak is None:
+            return played
+        return f"{played} Its usual load needs up to {format_bytes(self.usual_peak.size_bytes)}."
 
     @property
     def cure_label(self) -> str:
@@ -92,7 +107,24 @@ class MemoryShortage:
 def find_shortage(
     cluster: Cluster, vm: VirtualMachine, settings: MemorySettings, now_seconds: float = 0.0
 ) -> MemoryShortage | None:
-    """Return how a VM is short with these settings, in any state. None: it isn't, or that rests on a guess."""
+    """Return how a VM is short with these settings, in any state. None: it isn't, or that rests on a guess.
+
+    Settings outlast a demand that is played, so they have to cover the usual one too. The higher peak decides.
+    """
+    present = _find_shortage_of_load(cluster, vm, settings, now_seconds)
+    if vm.usual_demand is None:
+        return present
+    usual = _find_shortage_of_load(cluster, with_usual_demand(vm), settings, now_seconds)
+    if usual is None:
+        return present
+    if present is not None and present.peak.size_bytes > usual.peak.size_bytes:
+        return dataclasses.replace(present, usual_peak=usual.peak)
+    return dataclasses.replace(usual, is_put_aside=True)
+
+
+def _find_shortage_of_load(
+    cluster: Cluster, vm: VirtualMachine, settings: MemorySettings, now_seconds: float
+) -> MemoryShortage | None:
     limit_bytes = settings.most_bytes
     if not may_demand_more(vm, limit_bytes) or is_limit_assumed(cluster, vm, settings):
         return None
@@ -105,6 +137,19 @@ def find_shortage(
         limit = (limit_bytes + QUANTUM_BYTES / 2) / peak.startup_bytes
         times = describe_times_above(peak.curve, limit, cluster.calendar, has_weekdays=has_weekdays(cluster, vm, peak))
     return MemoryShortage(vm, settings, peak, times, _propose_cure(cluster, vm, settings, peak.size_bytes))
+
+
+def note_on_bound(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Problem | None:
+    """Return the note on a limit that covers the hourly means, but not the upper bound of a peak between them."""
+    limit_bytes = settings.most_bytes
+    if not is_starving(vm.reported.demand_bound_bytes or 0, limit_bytes) or is_limit_assumed(cluster, vm, settings):
+        return None
+    peak = find_peak_demand(cluster, with_usual_demand(vm))
+    if peak is None or not peak.bound_bytes or is_starving(peak.size_bytes, limit_bytes):
+        return None
+    bound, limit = format_compared_bytes(peak.bound_bytes, limit_bytes)
+    text = f"The hourly means of {vm.name} fit into {limit}, but a shorter peak may have reached up to {bound}."
+    return warning(PEAK_ABOVE_MEANS, text)
 
 
 def check_at(cluster: Cluster, request: Request, now_seconds: float) -> tuple[Problem, ...]:

@@ -22,10 +22,9 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.memory_checks import is_resized_while_running, sizes_by_name
-from hvgui.requests.checks.memory_shortage import (
-    find_shortage,
-)
+from hvgui.requests.checks.memory_shortage import find_shortage, note_on_bound
 from hvgui.requests.checks.numa_checks import numa_problems
+from hvgui.requests.checks.shared_memory import find_unmet_demand
 from hvgui.requests.checks.storage_checks import memory_file_room
 from hvgui.requests.core.powershell import is_2012
 from hvgui.requests.core.problems import MAXIMUM_ABOVE_NODE, Problem, warning
@@ -54,6 +53,10 @@ def memory_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettin
         yield from maximum_notes(cluster, vm, settings)
     yield from _startup_warnings(cluster, vm, settings)
     yield from _tool_warnings(cluster, vm, settings)
+    if unmet_demand := find_unmet_demand(cluster, vm, settings):
+        yield unmet_demand
+    if note := note_on_bound(cluster, vm, settings):
+        yield note
 
 
 def _failover_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

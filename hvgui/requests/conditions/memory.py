@@ -10,13 +10,14 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.units import MEMORY_STEP_BYTES, format_bytes
-from hvgui.requests.checks.memory_checks import is_resized_while_running, takes_more_memory
+from hvgui.requests.checks.memory_checks import is_resized_while_running, lowers_minimum, takes_more_memory
 from hvgui.requests.checks.memory_shortage import (
     DEMAND_ABOVE_LIMIT,
     MemoryShortage,
     find_shortage,
 )
 from hvgui.requests.checks.memory_warnings import LINUX_MINIMUM_BYTES, LINUX_STEP_BYTES
+from hvgui.requests.checks.shared_memory import UNMET_DEMAND
 from hvgui.requests.checks.surplus_warnings import WAITING_SURPLUS
 from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
 from hvgui.requests.core.problems import Problem
@@ -45,6 +46,10 @@ def _may_be_dynamic_linux(cluster: Cluster, request: SetMemory) -> bool:
 
 def _takes_more(cluster: Cluster, request: SetMemory) -> bool:
     return takes_more_memory(cluster.vms[request.vm].memory.settings, request.settings)
+
+
+def _lowers_minimum(cluster: Cluster, request: SetMemory) -> bool:
+    return lowers_minimum(cluster.vms[request.vm].memory.settings, request.settings)
 
 
 # Fixes
@@ -178,7 +183,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "The node can meet the demands of all its VMs",
         Handling.FORECASTS,
         "Lower maximums, or move VMs to other nodes.",
-        codes=("unmet-demand",),
+        codes=(UNMET_DEMAND,),
         applies=_is_dynamic,
         on_host="The host can meet the demands of all its VMs",
     ),
@@ -214,6 +219,14 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "Raise it. The maximum that is offered includes the buffer.",
         codes=(DEMAND_ABOVE_LIMIT,),
         fix=_raise_limit,
+    ),
+    Condition(
+        "Y14",
+        "A lower minimum leaves the guest enough for its file cache",
+        Handling.CANNOT_KNOW,
+        "Keep the minimum of a file server well above its demand.",
+        codes=("file-cache",),
+        applies=_lowers_minimum,
     ),
 )
 

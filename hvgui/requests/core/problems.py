@@ -47,7 +47,8 @@ UNSAVED_WORK = "unsaved-work"
 FORCED_SHUTDOWN = "forced-shutdown"
 """The two causes of a warning about lost data that only concerns what a guest hasn't stored."""
 MAXIMUM_ABOVE_NODE = "maximum-above-node"
-"""The code of a warning that is only information, and colors no answer."""
+PEAK_ABOVE_MEANS = "peak-above-means"
+"""The codes of two warnings that are only information, and color no answer."""
 
 
 class Severity(enum.Enum):

@@ -18,11 +18,13 @@ from hvgui.cluster.rules.knowledge.sources import is_made_in_lab
 from hvgui.cluster.rules.storage.volume_space import is_space_unread, memory_file_place
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.rules.vms.peak_demand import DemandBasis, find_peak_demand
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.requests.checks.memory_checks import is_resized_while_running, takes_more_memory
+from hvgui.requests.checks.memory_checks import is_resized_while_running, lowers_minimum, takes_more_memory
 from hvgui.requests.checks.memory_shortage import (
     DEMAND_ABOVE_LIMIT,
     is_limit_assumed,
+    note_on_bound,
 )
 from hvgui.requests.core.needs import JobBlindSpot
 
@@ -45,7 +47,10 @@ def memory_spots(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
         yield from _of_dynamic_memory(cluster, vm)
     if takes_more_memory(vm.memory.settings, settings):
         yield from _of_more_memory(cluster, vm)
-    yield from _of_peak_demand(cluster, vm, settings)
+    if lowers_minimum(vm.memory.settings, settings):
+        why = "The demand leaves it out, so the balloon takes it. A file server can become slow."
+        yield JobBlindSpot(("file-cache",), "the guest's file cache", why)
+    yield from _of_peak_demand(cluster, with_usual_demand(vm), settings)
 
 
 def _of_peak_demand(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[JobBlindSpot]:
@@ -62,6 +67,8 @@ def _of_peak_demand(cluster: Cluster, vm: VirtualMachine, settings: MemorySettin
         if peak.is_lower_bound:
             why = "Its table gives only one figure, and the peak may be higher."
         yield JobBlindSpot(codes, "the guest's memory demand at other times", why, is_unread=True)
+    elif note := note_on_bound(cluster, vm, settings):
+        yield JobBlindSpot(codes, "peaks of demand above the hourly means", note.message, is_unread=True)
     elif peak.basis is DemandBasis.HOURLY_MEANS and settings.most_bytes < vm.memory.settings.most_bytes:
         why = "The lower limit covers its hourly means, which hide shorter peaks."
         yield JobBlindSpot(codes, "peaks of demand above the hourly means", why, is_unread=True)

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.storage.new_files import at_known_root, new_folder, sha
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.versions import exports_running_vms
 from hvgui.cluster.rules.vms.guests import system_of
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
@@ -394,7 +395,7 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
         state=VmState.OFF,
         vcpus=vm.vcpus,
         memory=vm.memory,
-        load=vm.load,
+        load=with_usual_demand(vm).load,
         disks=_copied_disks(cluster, vm, wish),
         adapters=tuple(replace(adapter, mac="", static_mac=False) for adapter in vm.adapters),
         guest=guest,

@@ -400,6 +400,8 @@ class SetLoad(JoinedRequest, frozen=True, tag="set-load"):
 
     vm: VmId
     load: Load
+    is_played: bool = False
+    """Whether the memory demand is only tried. The VM then keeps its usual one, and settings are judged by both."""
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm not in cluster.vms:

@@ -131,7 +131,7 @@ class CancelMemoryChange(CancelRequest, frozen=True, tag="cancel-memory-change")
     cmdlet = "# A shutdown can't be stopped. Start the VM again without running Set-VMMemory."
 
     cancels = frozenset({TaskKind.MEMORY_RESTART})
-    over = "No change of memory settings is waiting anymore."
+    over = "No memory changes are pending."
 
     def title(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)

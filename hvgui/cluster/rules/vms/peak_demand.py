@@ -5,8 +5,8 @@ Memory settings last, so they are judged by the whole load: its pattern in a lab
 
 from __future__ import annotations
 
+import dataclasses
 import enum
-from dataclasses import dataclass
 
 from msgspec.structs import replace
 
@@ -16,6 +16,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import copied_origin, source_of
 from hvgui.cluster.rules.vms.dynamic_memory import is_starving
+from hvgui.cluster.rules.vms.played_demand import demand_to_keep
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 
@@ -33,7 +34,7 @@ class DemandBasis(enum.Enum):
     """Single readings of a real VM, without a history."""
 
 
-@dataclass(frozen=True)
+@dataclasses.dataclass(frozen=True)
 class PeakDemand:
     """The highest demand of a guest."""
 
@@ -46,6 +47,8 @@ class PeakDemand:
     """Whether the peak is one reading, and not the top of the curve."""
     is_lower_bound: bool = False
     """Whether the peak is a table's only figure, perhaps a mean. That can show a shortage, but can't rule one out."""
+    bound_bytes: int = 0
+    """What a peak that the hourly means hide can have reached at most. 0: that isn't known."""
 
 
 def find_peak_demand(cluster: Cluster, vm: VirtualMachine, now_seconds: float = 0.0) -> PeakDemand | None:
@@ -66,7 +69,8 @@ def find_peak_demand(cluster: Cluster, vm: VirtualMachine, now_seconds: float = 
         return PeakDemand(read_bytes, DemandBasis.MOMENTS, LoadCurve(), startup_bytes, is_reading=True)
     size_bytes = max(top_bytes, read_bytes)
     if curve.kind is CurveKind.RECORDED:
-        return PeakDemand(size_bytes, DemandBasis.HOURLY_MEANS, curve, startup_bytes, is_reading=read_bytes > top_bytes)
+        peak = PeakDemand(size_bytes, DemandBasis.HOURLY_MEANS, curve, startup_bytes, is_reading=read_bytes > top_bytes)
+        return dataclasses.replace(peak, bound_bytes=vm.reported.demand_bound_bytes or 0)
     is_mean = curve.kind is CurveKind.CONSTANT and _has_listed_demand(cluster, vm)
     return PeakDemand(
         size_bytes, DemandBasis.MOMENTS, LoadCurve(), startup_bytes, is_reading=True, is_lower_bound=is_mean
@@ -84,11 +88,11 @@ def source_of_demand(cluster: Cluster, vm: VirtualMachine) -> Source:
     return source_of(cluster, Input.MEMORY_DEMAND, vm)
 
 
-def replace_load(cluster: Cluster, vm: VirtualMachine, load: Load) -> VirtualMachine:
+def replace_load(cluster: Cluster, vm: VirtualMachine, load: Load, *, is_played: bool = False) -> VirtualMachine:
     """Return a VM with a load that was entered. It remembers the demand of its table, which may be restored."""
     if _lacks_sources(cluster) and vm.reported.listed_demand_bytes is None and load.memory != vm.load.memory:
         vm = replace(vm, reported=replace(vm.reported, listed_demand_bytes=_top_bytes(vm)))
-    return replace(vm, load=load)
+    return replace(vm, load=load, usual_demand=demand_to_keep(vm, load.memory, is_played=is_played))
 
 
 def note_made_in_lab(cluster: Cluster, vm: VirtualMachine) -> VirtualMachine:
@@ -135,10 +139,13 @@ def forget_past_demand(cluster: Cluster, vm_id: VmId, now_seconds: float) -> Clu
     if vm is None:
         return cluster
     remaining = _remaining_curve(vm.load.memory, now_seconds)
-    if remaining is vm.load.memory:
+    usual = vm.usual_demand
+    if usual is not None:
+        usual = replace(usual, curve=_remaining_curve(usual.curve, now_seconds))
+    if remaining is vm.load.memory and usual == vm.usual_demand:
         return cluster
     present = cluster.fork()
-    present.put(replace_load(cluster, vm, replace(vm.load, memory=remaining)))
+    present.put(replace(replace_load(cluster, vm, replace(vm.load, memory=remaining)), usual_demand=usual))
     return present
 
 

@@ -75,7 +75,7 @@ def _set_load(world: World, request: SetLoad) -> None:
     # The balloon waits after a fall, even if the guest was still settling. Before a lab's first second, nothing falls.
     if is_new_demand and memory.settling[vm.id] and memory.last_demand[vm.id]:
         memory.settling[vm.id] = False
-    vm = replace_load(world.cluster, vm, request.load.in_place_of(vm.load))
+    vm = replace_load(world.cluster, vm, request.load.in_place_of(vm.load), is_played=request.is_played)
     record_updates.keep_vm(world, vm)
     world.log_event("load-changed", f"The load of {vm.name} was changed", vm=vm.id, node=vm.owner)
 

@@ -33,6 +33,7 @@ from hvgui.cluster.rules.knowledge.sources import (
 )
 from hvgui.cluster.rules.measurements.timed_jobs import with_timed_jobs
 from hvgui.cluster.rules.storage.node_drives import drives_by_title
+from hvgui.cluster.rules.vms.played_demand import demand_to_keep
 
 _CURVES = {
     Input.CPU_LOAD: "cpu",
@@ -200,6 +201,7 @@ class _Transfers:
             curve = replace(curve, recorded=curve.recorded[self._later_hours :] + curve.recorded[: self._later_hours])
         if name == "memory":
             curve = curve.times(old.memory.settings.startup_bytes / new.memory.settings.startup_bytes)
+            new = replace(new, usual_demand=demand_to_keep(new, curve, is_played=old.usual_demand is not None))
         return replace(new, load=replace(new.load, **{name: curve}).in_place_of(new.load))
 
     def _vm_memory(self, new: VirtualMachine, old: VirtualMachine) -> VirtualMachine | None:

@@ -32,6 +32,7 @@ from hvgui.exchange.building.workloads import (
 )
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.history.demand_peaks import find_collected_peak, full_pressure_of
 from hvgui.exchange.inventory.history.measurements import (
     OWN_CPU_SERIES,
     Measurements,
@@ -56,7 +57,6 @@ _IMPOSSIBLE_PERCENT = 125.0
 """The VMs of a host can't use this much of it, even if they were asked one after the other."""
 _SMALLEST_IO_BYTES = 512.0
 _LARGEST_IO_BYTES = 4.0 * MIB
-_LEAST_PRESSURE_PERCENT = 2.0
 _SCALING_ROUNDS = 8
 
 _INSTANT = Origin(Source.READ, "at one instant")
@@ -152,9 +152,7 @@ def weekly_demand(vm: VirtualMachine, measured: Measurements) -> Week | None:
     pressure = measured.week("VM.Memory.Pressure", vm.guid)
     if pressure is None or not pressure.values.any() or (assigned is None and vm.memory.settings.dynamic):
         return None
-    # Microsoft documents the pressure as a ratio, and its counter is in percent.
-    full_pressure = 1.0 if pressure.values.max() < _LEAST_PRESSURE_PERCENT else 100.0
-    bytes_per_unit = (vm.memory_bytes if assigned is None else assigned.values) / full_pressure
+    bytes_per_unit = (vm.memory_bytes if assigned is None else assigned.values) / full_pressure_of(pressure.values)
     return replace(pressure, values=pressure.values * bytes_per_unit)
 
 
@@ -242,9 +240,15 @@ class _GuestLoads:
     def _note_highest_reading(self, demand: _SourcedLoad) -> VirtualMachine:
         """Return the VM with the highest reading of its demand, unless its load has that already."""
         read_bytes = max(self._counter("MemoryDemand") or 0.0, self.listed.quietly().memory("MemoryDemand") or 0)
+        vm = self.vm
+        peak = find_collected_peak(vm, self._measured)
+        if peak is not None and peak.is_upper_bound:
+            vm = replace(vm, reported=replace(vm.reported, demand_bound_bytes=round(peak.size_bytes)))
+        elif peak is not None:
+            read_bytes = max(read_bytes, peak.size_bytes)
         if demand.origin.source.is_known and read_bytes <= demand.values.max():
-            return self.vm
-        return note_read_demand(self.vm, read_bytes)
+            return vm
+        return note_read_demand(vm, read_bytes)
 
     def _demand_bytes(self) -> _SourcedLoad:
         """Return the memory that the guest wants. Windows gives 0 if the guest doesn't tell it."""

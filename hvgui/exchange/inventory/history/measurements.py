@@ -43,6 +43,8 @@ class Series(msgspec.Struct, frozen=True, eq=False):
     step_seconds: float
     values: Values
     """Not a number where the history has a gap."""
+    peak: float | None = None
+    """The highest value before the collector condensed them. None: it isn't given."""
 
 
 class Week(msgspec.Struct, frozen=True, eq=False):
@@ -80,6 +82,10 @@ class Measurements:
     def sample_of_vm(self, guid: str) -> tuple[PsObject, float | None] | None:
         """Return a VM's part of a sample with the sample's length in seconds, if it has one."""
         return self._vm_samples.get(guid)
+
+    def history_of(self, name: str, subject: str) -> list[Series]:
+        """Return the hourly series that Windows had of an object."""
+        return self._hourly.get((name.lower(), subject.lower()), [])
 
     def week(self, name: str, subject: str) -> Week | None:
         """Return the usual week of a series, or None if the history has less than a day of it."""
@@ -133,7 +139,7 @@ class Measurements:
             subject = guid_in(entry.text("Id")) or entry.text("Name").lower()
             if name.startswith("clusternode."):
                 subject = short_name(subject)
-            return Series(name, subject, start, step, values)
+            return Series(name, subject, start, step, values, amount(entry, "Peak"))
         text = "A series of the performance history can't be read and was left out."
         self._findings.assumed(text, entry.text("Name", "Id") or entry.where)
         return None

@@ -224,7 +224,7 @@ class CapacityBar(QWidget):
         bar = ChartBar("", others_bytes, "", node.memory_bytes, Ink.ACCENT, used=others_bytes)
         caption = "Used {used}, new {new}, free {rest}"
         if new_bytes is None:
-            caption = "{vm} has {new}, at the end of the bar. {rest} is available."
+            caption = "Host and other VMs {used}, {vm} {new}, {rest} available"
             if not own_bytes:
                 caption = "{vm} has no memory now. {rest} is available."
         if free_bytes < 0:

@@ -32,6 +32,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
 from hvgui.gui.features.vms.memory.diagnosis import (
     NODE_IS_FULL,
+    NODE_IS_TOO_SMALL,
     MemoryDiagnosis,
     MemoryRemark,
     describe_shortage,
@@ -52,6 +53,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.memory_checks import WEIGHT
 from hvgui.requests.checks.memory_shortage import DEMAND_ABOVE_LIMIT, MemoryShortage, is_limit_assumed
 from hvgui.requests.checks.memory_warnings import maximum_notes, memory_warnings
+from hvgui.requests.checks.shared_memory import UNMET_DEMAND
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.conditions.memory import offer_cure
 from hvgui.requests.core.problems import Problem, blockers
@@ -152,6 +154,8 @@ def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> 
         brief = replace(brief, remarks=tuple(remark for remark in brief.remarks if remark != note))
     lines = list(filter(None, (news, *lines, *_notes(outlook, brief.rating))))
     quiet_line = lines.pop(0) if lines else ""
+    if brief.rating is Rating.GOOD and outlook.draft.changes:
+        quiet_line = f"{quiet_line} {tr('Clients stay connected.')}".strip()
     return with_explanations(replace(brief, outcome=quiet_line), [*lines, _slow_balloon_note(outlook)])
 
 
@@ -214,7 +218,13 @@ def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAn
     lead = judgments[outlook.shown_vm.id]
     reasons = [judgment for judgment in judgments.values() if judgment.rating.is_trouble]
     reasons += map(describe_shortage, _find_shortages(outlook))
+    if any(reason.code in (NODE_IS_FULL, NODE_IS_TOO_SMALL) for reason in reasons):
+        # The forecast tells the same more precisely.
+        warnings = [warning for warning in warnings if warning.code != UNMET_DEMAND]
     reasons += warnings
+    if not lead.rating.is_trouble:
+        # A minute's forecast mustn't promise enough beside a warning about the whole week.
+        lead = next((warning for warning in warnings if warning.code == UNMET_DEMAND), lead)
     if len(judgments) == 1 and lead.rating is Rating.IN_PROGRESS:
         # The judgment would only say the same in other words.
         lead = next((warning for warning in warnings if warning.code in _NOT_ADJUSTED_CODES), lead)
@@ -296,6 +306,7 @@ def _judgment_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
     settings = outlook.drafted_settings(vm)
     if settings.dynamic and vm.assigned_bytes and is_limit_assumed(outlook.cluster, vm, settings):
         return Remark(Rating.UNKNOWN, tr("The maximum of {vm} wasn't read, so it is assumed.", vm=vm.name))
+    is_played = outlook.is_played(vm)
     judge = MemoryDiagnosis(
         outlook.cluster,
         outlook.as_drafted(vm),
@@ -304,14 +315,25 @@ def _judgment_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
         sees_balloon=not outlook.is_measured,
         peak=outlook.find_peak(vm),
         shortage=shortage,
+        is_played=is_played,
+        usual_peak=outlook.find_usual_peak(vm) if is_played else None,
+        wait_seconds=_seconds_until_balloon(outlook, vm),
     )
     return judge.remark()
 
 
+def _seconds_until_balloon(outlook: MemoryOutlook, vm: VirtualMachine) -> float | None:
+    if vm.id != outlook.shown_vm.id or outlook.restarts(vm):
+        return None
+    wait = find_balloon_wait(outlook)
+    if wait is None:
+        return 0.0
+    return None if wait.end_seconds is None else wait.end_seconds - outlook.now_seconds
+
+
 def _doubts(outlook: MemoryOutlook) -> Iterator[Remark]:
-    is_demand_given = outlook.is_measured or bool(outlook.trial)
     for vm in outlook.judged_vms:
-        if doubt := doubt_on(outlook.cluster, vm, is_demand_given=is_demand_given):
+        if doubt := doubt_on(outlook.cluster, vm, is_demand_given=outlook.is_measured):
             yield doubt
     if len(outlook.vms) > MAX_JUDGED_VMS:
         text = "The settings of all VMs are checked, but only the first {count} are forecast."

@@ -8,7 +8,7 @@ from PySide6.QtCore import QPoint, QRectF, QSize
 from PySide6.QtGui import QColor, QPainter, QPainterPath, QRegion
 from PySide6.QtWidgets import QSizePolicy
 
-from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING
+from hvgui.cluster.rules.vms.dynamic_memory import QUANTUM_BYTES, SHORTAGE_RATING
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart
@@ -32,6 +32,8 @@ class GuestShares:
     balloon_bytes: float = 0.0
     maximum_bytes: float = 0.0
     is_dynamic: bool = False
+    buffer_percent: int = 0
+    minimum_bytes: float = 0.0
 
     @property
     def used_bytes(self) -> float:
@@ -44,12 +46,25 @@ class GuestShares:
         return self.demand_bytes - self.used_bytes
 
     @property
+    def buffer_bytes(self) -> float:
+        """The part of the memory beyond the demand that the setting Buffer asks for."""
+        if not self.is_dynamic:
+            return 0.0
+        return min(self.assigned_bytes - self.used_bytes, self.used_bytes * self.buffer_percent / 100)
+
+    @property
+    def spare_bytes(self) -> float:
+        """The assigned memory beyond the demand and its buffer. Less than Hyper-V moves is only rounding."""
+        spare_bytes = self.assigned_bytes - self.used_bytes - self.buffer_bytes
+        return 0.0 if self.is_dynamic and spare_bytes <= QUANTUM_BYTES else spare_bytes
+
+    @property
     def spare_name(self) -> str:
-        """What the assigned memory beyond the demand is called."""
+        """What that memory is called. The balloon only takes a surplus above the minimum."""
         if not self.used_bytes:
             return tr("Assigned")  # Without a demand, nothing says that it is spare.
-        if self.is_dynamic:
-            return tr("Buffer")
+        if self.is_dynamic and self.assigned_bytes > self.minimum_bytes:
+            return tr("Surplus")
         return tr("Unused")
 
     @property
@@ -57,7 +72,8 @@ class GuestShares:
         """The sizes by name, from the bottom up."""
         return {
             tr("In use"): self.used_bytes,
-            self.spare_name: self.assigned_bytes - self.used_bytes,
+            tr("Buffer"): self.buffer_bytes,
+            self.spare_name: self.spare_bytes,
             tr("Balloon"): self.balloon_bytes,
             tr("Missing"): self.missing_bytes,
         }
@@ -107,7 +123,8 @@ class BalloonGauge(PaintedChart):
             return
         scheme = colors()
         used = self.span(0.0, shares.used_bytes)
-        spare = self.span(shares.used_bytes, shares.assigned_bytes)
+        buffer = self.span(shares.used_bytes, shares.used_bytes + shares.buffer_bytes)
+        spare = self.span(shares.used_bytes + shares.buffer_bytes, shares.assigned_bytes)
         # Memory that the balloon took from a guest that needs it is drawn as part of the balloon.
         missing = self.span(seen_bytes, max(seen_bytes, shares.demand_bytes))
         outline = QPainterPath()
@@ -115,11 +132,13 @@ class BalloonGauge(PaintedChart):
         painter.fillPath(outline, QColor(scheme.window))
         painter.setClipPath(outline)
         painter.fillRect(used, line_color(ColorRole.MAIN))
-        painter.fillRect(spare, pale(line_color(ColorRole.MAIN), 0.3))
+        painter.fillRect(buffer, pale(line_color(ColorRole.MAIN), 0.4))
+        painter.fillRect(spare, pale(line_color(ColorRole.MAIN), 0.18))
         painter.fillRect(missing, pale(QColor(scheme.of(SHORTAGE_RATING)), 0.16))
         painter.setClipping(False)
         painter.strokePath(outline, line_pen(scheme.border))
         self._label(painter, used, tr("In use"), scheme.on_accent)
+        self._label(painter, buffer, tr("Buffer"), scheme.text)
         self._label(painter, spare, shares.spare_name, scheme.text)
         self._label(painter, missing, tr("Missing"), scheme.of(SHORTAGE_RATING))
         if shares.balloon_bytes > 0:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import math
+
 import numpy as np
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.records.vm_settings import CurveKind, MemorySettings
+from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.rules.vms.dynamic_memory import QUANTUM_BYTES
 from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand
 from hvgui.cluster.rules.vms.shortage_times import DAY_SECONDS
@@ -24,7 +26,7 @@ from hvgui.lab.forecasts.demand_course import calculate_course, choose_span
 from hvgui.requests.checks.memory_shortage import has_weekdays, is_limit_assumed, name_peak
 
 LOWER_PLOT_HEIGHT = 60
-_QUARTERS = 4
+_TICK_SECONDS = DAY_SECONDS / 4
 _TICK_SHARE = 0.14
 _LABEL_SHARE = 0.25
 """The shares of the axis that the label of a tick, and the long label of a band, need."""
@@ -34,6 +36,8 @@ _REACHED_SHARE = 0.99
 
 def name_demand_view(peak: PeakDemand | None, now_seconds: float) -> str:
     """Return the text of the graph's button."""
+    if peak is not None and peak.curve.kind is CurveKind.RAMP:
+        return tr("Demand ahead")
     if peak is not None:
         start_seconds, end_seconds = choose_span(peak.curve, now_seconds)
         if end_seconds - start_seconds != DAY_SECONDS:
@@ -50,7 +54,7 @@ class DemandChart(LiveChart):
         self._course_basis: object = None
         self._course: list[Curve] = []
 
-    def show_demand(self, peak: PeakDemand) -> None:
+    def show_demand(self, peak: PeakDemand, *, is_played: bool) -> None:
         """Draw the demand of the shown VM, with its drafted limits."""
         outlook = self._outlook
         vm = outlook.shown_vm
@@ -65,12 +69,12 @@ class DemandChart(LiveChart):
         bands = []
         if not is_limit_assumed(outlook.cluster, vm, settings):
             limits = list_limit_lines(settings, curves)
-            bands = _shortage_bands(self._course, settings)
-        title = self._title_for(peak, span)
+            bands = _shortage_bands(self._course, settings.most_bytes, peak.curve.noise)
+        title = tr("Played demand") if is_played else self._title_for(peak, span)
         self.show_curves(curves, outlook.now_seconds, limits=limits, bands=bands, title=title, span=span)
 
     def _calculate_curves(self, peak: PeakDemand, span: Span) -> list[Curve]:
-        """Return the lines of the pattern or the history, with the highest one last."""
+        """Return the line of the pattern or the history, if there is one."""
         if peak.basis is DemandBasis.MOMENTS:
             return []
         outlook = self._outlook
@@ -78,19 +82,14 @@ class DemandChart(LiveChart):
         sizes = shares * peak.startup_bytes
         name = tr("Hourly mean") if peak.basis is DemandBasis.HOURLY_MEANS else tr("Demand")
         has_steps = peak.curve.kind in (CurveKind.BURSTY, CurveKind.RECORDED)
-        curves = [Curve(name, ColorRole.SECOND, (times, sizes), stepped=has_steps)]
-        if peak.curve.noise:
-            highest = (times, sizes * (1.0 + peak.curve.noise))
-            name = tr("With noise")
-            curves.append(Curve(name, ColorRole.SECOND, forecast=highest, keeps_forecast=True, stepped=has_steps))
-        return curves
+        return [Curve(name, ColorRole.SECOND, (times, sizes), stepped=has_steps)]
 
     def _title_for(self, peak: PeakDemand, span: Span) -> str:
         cluster = self._outlook.cluster
         if peak.basis is DemandBasis.MOMENTS:
             return tr("No history was read")
         if peak.basis is DemandBasis.PATTERN:
-            return tr("Simulated load")
+            return tr("Usual load")
         if has_weekdays(cluster, self._outlook.shown_vm, peak):
             return tr("{weekday}, its busiest day", weekday=cluster.calendar.weekday(nanoseconds(span[0])))
         return tr("The busiest day that was read")
@@ -115,33 +114,29 @@ class DemandChart(LiveChart):
         return sorted([*ticks, (self.now_seconds, tr("now"))])
 
     def _clock_ticks(self, drawing: Drawing, most: int) -> Ticks:
-        if drawing.end_seconds - drawing.start_seconds != DAY_SECONDS or drawing.start_seconds % DAY_SECONDS:
+        if drawing.end_seconds - drawing.start_seconds != DAY_SECONDS:
             return super()._time_ticks(drawing, most)
-        moments = (drawing.start_seconds + quarter * DAY_SECONDS / _QUARTERS for quarter in range(_QUARTERS))
-        ticks = [(seconds, format_time_of_day(nanoseconds(seconds))) for seconds in moments]
-        return [*ticks, (drawing.end_seconds, "24:00")]
-
-
-def _highest_line(course: list[Curve]) -> Line:
-    highest = course[-1]
-    return highest.forecast if highest.keeps_forecast else highest.measured
+        first = math.ceil(drawing.start_seconds / _TICK_SECONDS)
+        last = math.floor(drawing.end_seconds / _TICK_SECONDS)
+        moments = (tick * _TICK_SECONDS for tick in range(first, last + 1))
+        return [(seconds, format_time_of_day(nanoseconds(seconds))) for seconds in moments]
 
 
 def _peak_lines(peak: PeakDemand, course: list[Curve], span: Span) -> list[Curve]:
     if course:
-        _, sizes = _highest_line(course)
+        _, sizes = course[0].measured
         if sizes.max() >= _REACHED_SHARE * peak.size_bytes:
             return []
     line = (np.array(span), np.full(2, float(peak.size_bytes)))
     return [Curve(tr(name_peak(peak).capitalize()), ColorRole.SECOND, forecast=line, keeps_forecast=True)]
 
 
-def _shortage_bands(course: list[Curve], settings: MemorySettings) -> list[ShadedBand]:
-    """Return a band for each time in which the demand is above the limit. The longest one has the label."""
+def _shortage_bands(course: list[Curve], limit_bytes: int, noise: float) -> list[ShadedBand]:
+    """Return a band for each time in which the demand can be above the limit. The longest has the label."""
     if not course:
         return []
-    times, sizes = _highest_line(course)
-    is_short = sizes[:-1] > settings.most_bytes + QUANTUM_BYTES
+    times, sizes = course[0].measured
+    is_short = sizes[:-1] * (1.0 + noise) > limit_bytes + QUANTUM_BYTES
     edges = np.flatnonzero(np.diff(is_short, prepend=False, append=False))
     spans = times[edges].reshape(-1, 2).tolist()
     longest = max(spans, key=lambda span: span[1] - span[0], default=None)

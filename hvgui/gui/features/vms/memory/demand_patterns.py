@@ -1,24 +1,16 @@
-"""Demands to try on a guest, and the usual ones that they replace."""
+"""The demands that can be played on a guest, and the requests that begin and end that."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
-from PySide6.QtCore import QObject
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import MIB
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.requests.vms.memory_and_processors import SetLoad
-
-if TYPE_CHECKING:
-    from hvgui.gui.model.bridge import Bridge
-
-DemandShape = tuple[CurveKind, int, int]
 
 
 @dataclass(frozen=True)
@@ -32,7 +24,6 @@ class Preset:
     level: float
     swing: float = 0.0
     period_seconds: float = 86_400.0
-    burst_share: float = 0.1
     noise: float = 0.0
 
     def curve(self, now_seconds: float) -> LoadCurve:
@@ -43,7 +34,6 @@ class Preset:
             self.swing,
             self.period_seconds,
             peak_seconds=now_seconds,
-            burst_share=self.burst_share,
             noise=self.noise,
         )
 
@@ -61,13 +51,11 @@ PRESETS = (
     Preset(
         "web",
         "Web server",
-        "60 % of the startup memory, with peaks of 150 % for 30 seconds out of every 90.",
-        CurveKind.BURSTY,
-        level=0.6,
-        swing=0.9,
-        period_seconds=30.0,
-        burst_share=0.33,
-        noise=0.01,
+        "Waves between 50 % and 150 % of the startup memory, every two minutes.",
+        CurveKind.DAILY,
+        level=1.0,
+        swing=0.5,
+        period_seconds=120.0,
     ),
     Preset(
         "desktop",
@@ -94,56 +82,31 @@ PRESETS = (
 PRESETS_BY_ID = {preset.id: preset for preset in PRESETS}
 
 
-def shape_of(curve: LoadCurve, vm: VirtualMachine) -> DemandShape:
-    """Identify a demand in MB, because its curve is rescaled when the startup memory changes."""
-    megabytes = vm.memory.settings.startup_bytes / MIB
-    return curve.kind, round(curve.level * megabytes), round(curve.swing * megabytes)
-
-
-class UsualLoads(QObject):
-    """Remembers what guests demanded before a trial, for as long as the lab is open."""
-
-    def __init__(self, bridge: Bridge) -> None:
-        super().__init__(bridge)
-        self._before: dict[VmId, VirtualMachine] = {}
-        self._tried: dict[VmId, set[DemandShape]] = {}
-
-    def is_tried(self, vm: VirtualMachine) -> bool:
-        """Return whether the VM's demand comes from a trial. It doesn't after Undo or a load set elsewhere."""
-        return shape_of(vm.load.memory, vm) in self._tried.get(vm.id, ())
-
-    def preset_of(self, vm: VirtualMachine) -> str:
-        """Return the ID of the pattern that is being tried on a VM, or an empty string."""
-        curve = vm.load.memory
-        for preset in PRESETS:
-            if preset.kind is curve.kind and preset.period_seconds == curve.period_seconds and self.is_tried(vm):
-                return preset.id
+def preset_of(vm: VirtualMachine) -> str:
+    """Return the ID of the pattern that is played on a VM, or an empty string."""
+    if vm.usual_demand is None:
         return ""
-
-    def trying(self, vm: VirtualMachine, curve: LoadCurve) -> SetLoad:
-        """Return the request for another demand, and remember the usual one."""
-        if not self.is_tried(vm):
-            self._before[vm.id] = vm
-        usual = self._before[vm.id]
-        tried = self._tried.setdefault(vm.id, set())
-        tried.add(shape_of(curve, vm))
-        tried.discard(shape_of(usual.load.memory, usual))
-        return SetLoad(vm.id, replace(vm.load, memory=curve))
-
-    def restoring(self, cluster: Cluster) -> tuple[SetLoad, ...]:
-        """Return the requests that end all trials."""
-        tried = (cluster.vms[vm] for vm in self._tried if vm in cluster.vms)
-        return tuple(self._restored(vm) for vm in tried if self.is_tried(vm))
-
-    def _restored(self, vm: VirtualMachine) -> SetLoad:
-        before = self._before[vm.id]
-        ratio = before.memory.settings.startup_bytes / vm.memory.settings.startup_bytes
-        return SetLoad(vm.id, replace(vm.load, memory=before.load.memory.times(ratio)))
+    curve = vm.load.memory
+    for preset in PRESETS:
+        if preset.kind is curve.kind and preset.period_seconds == curve.period_seconds:
+            return preset.id
+    return ""
 
 
-def usual_loads(bridge: Bridge) -> UsualLoads:
-    """Return the usual loads of a lab."""
-    return bridge.findChild(UsualLoads) or UsualLoads(bridge)
+def play_demand(vm: VirtualMachine, curve: LoadCurve) -> SetLoad:
+    """Return the request for a demand that is only tried."""
+    return SetLoad(vm.id, replace(vm.load, memory=curve), is_played=True)
+
+
+def is_any_demand_played(cluster: Cluster) -> bool:
+    """Return whether a guest doesn't have its usual demand."""
+    return any(vm.usual_demand is not None for vm in cluster.vms.values())
+
+
+def restore_usual_demands(cluster: Cluster) -> tuple[SetLoad, ...]:
+    """Return the requests that give all guests their usual demand again."""
+    played = (vm for vm in cluster.vms.values() if vm.usual_demand is not None)
+    return tuple(SetLoad(vm.id, with_usual_demand(vm).load) for vm in played)
 
 
 def steady_demand(vm: VirtualMachine, demand_bytes: float) -> LoadCurve:

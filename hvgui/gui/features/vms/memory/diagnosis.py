@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark, as_sentence
 from hvgui.cluster.results.rating import Rating
@@ -20,6 +21,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, gap_clause
 from hvgui.cluster.rules.vms.dynamic_memory import (
     BALLOON_BYTES_PER_SECOND,
+    HOT_ADD_BYTES_PER_SECOND,
     SHORTAGE_RATING,
     is_dynamic,
     is_starving,
@@ -28,10 +30,11 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     why_it_stands,
 )
 from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, source_of_demand
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
-from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_lasting_target
+from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_lasting_target, rough_time
 from hvgui.gui.features.vms.memory.outlook import MemoryPath
 from hvgui.gui.model.labels.vms import shows_unmonitored, vm_state
 from hvgui.gui.style.translate import tr
@@ -100,6 +103,16 @@ class MemoryDiagnosis:
     """The peak of the whole load. None: the demand is a guess."""
     shortage: MemoryShortage | None = None
     """How the VM's own limit is below that peak. The path is too short to tell that."""
+    is_played: bool = False
+    usual_peak: PeakDemand | None = None
+    """If the demand is only played, the peak of the usual one. None: that is a guess."""
+    wait_seconds: float | None = None
+    """How long the balloon still waits before it takes memory back. None: that isn't known."""
+
+    @property
+    def _own_peak(self) -> PeakDemand | None:
+        """The peak that the settings have to cover once nothing is played."""
+        return self.usual_peak if self.is_played else self.peak
 
     def remark(self) -> Remark:
         """Return the sentence with its rating."""
@@ -161,7 +174,7 @@ class MemoryDiagnosis:
 
     def _qualify(self, good_news: MemoryRemark) -> MemoryRemark:
         """Promise no more than the readings of a real VM show."""
-        peak = self.peak
+        peak = self._own_peak
         if peak is None or peak.basis is DemandBasis.PATTERN:
             return good_news
         if peak.is_lower_bound:
@@ -190,8 +203,9 @@ class MemoryDiagnosis:
     def _deciding_demand_bytes(self, reachable_bytes: float) -> float:
         """Return the highest demand of the path, or a later peak for which this much memory isn't enough."""
         demand_bytes = float(self.path.demand_bytes.max())
-        if self.peak is not None and is_starving(self.peak.size_bytes, reachable_bytes):
-            return max(demand_bytes, self.peak.size_bytes)
+        for peak in (self.peak, self.usual_peak):
+            if peak is not None and is_starving(peak.size_bytes, reachable_bytes):
+                demand_bytes = max(demand_bytes, peak.size_bytes)
         return demand_bytes
 
     def _held_back(self) -> MemoryRemark | None:
@@ -332,13 +346,30 @@ class MemoryDiagnosis:
         assigned = self.path.assigned_bytes
         if _is_clearly_less(assigned[0], assigned.max()):
             peak_bytes = self._peak_bytes()
-            reason = "At its peak it will take {size}."
-            remark = self._remark(Rating.GOOD, "{vm} will get what it needs", reason, size=size_text(peak_bytes))
+            remark = self._remark(Rating.GOOD, "{vm} will get what it needs")
+            remark = remark.followed_by(self._describe_growth(peak_bytes) or self._compare_peak())
             node = self.cluster.nodes[self.vm.owner].name
             free = size_text(self.path.node_free_bytes.min() - (peak_bytes - assigned.max()))
             return remark.followed_by(tr("At that peak, {node} will have {free} available.", node=node, free=free))
         headline = "{vm} will have enough" if self.is_hypothetical else "{vm} has what it needs"
-        return self._giving_back(headline) or self._remark(Rating.GOOD, headline)
+        if giving_back := self._giving_back(headline):
+            return giving_back
+        remark = self._remark(Rating.GOOD, headline)
+        if self.peak is not None and self.peak.basis is DemandBasis.PATTERN:
+            return remark.followed_by(self._compare_peak())
+        return remark
+
+    def _describe_growth(self, peak_bytes: float) -> str:
+        """Say how soon a steady demand is met. The memory lags behind any other, so it has no such size."""
+        if (self.path.last_record or self.vm).load.memory.kind is not CurveKind.CONSTANT:
+            return ""
+        seconds = (peak_bytes - self.path.assigned_bytes[0]) / HOT_ADD_BYTES_PER_SECOND
+        return tr("It will grow to {size} in about {time}.", size=size_text(peak_bytes), time=rough_time(seconds))
+
+    def _compare_peak(self) -> str:
+        demand_bytes = float(self.path.demand_bytes.max()) if self.peak is None else self.peak.size_bytes
+        demand, maximum = _compared(demand_bytes, self.vm.memory.settings.most_bytes)
+        return tr("It needs up to {demand} of its {maximum} maximum.", demand=demand, maximum=maximum)
 
     def _peak_bytes(self) -> float:
         """Return the most memory that the VM should get, which may be long after the path's end."""
@@ -352,27 +383,27 @@ class MemoryDiagnosis:
     def _giving_back(self, headline: str) -> MemoryRemark | None:
         """Say how much the VM has above its target. The balloon may only begin after the path's end."""
         vm = self.path.last_record or self.vm
-        settings = vm.memory.settings
         assigned_bytes = float(self.path.assigned_bytes[0])
         final_bytes = find_lasting_target(vm)
-        reason = "The balloon will take back {size}." if self.sees_balloon else "It will give back {size}."
-        if final_bytes is None:
-            if not _is_clearly_less(target_bytes(self.path.demand_bytes[-1], settings), assigned_bytes):
-                return None
-            lowest_share, _ = vm.load.memory.range_without_noise
-            final_bytes = target_bytes(lowest_share * settings.startup_bytes, settings)
-            reason = "It can give back up to {size}."
-        if not _is_clearly_less(final_bytes, assigned_bytes):
+        if final_bytes is None or not _is_clearly_less(final_bytes, assigned_bytes):
             return None
-        return self._remark(Rating.GOOD, headline, reason, size=size_text(assigned_bytes - final_bytes))
+        size = size_text(assigned_bytes - final_bytes)
+        if not self.sees_balloon:
+            return self._remark(Rating.GOOD, headline, "It will give back {size}.", size=size)
+        if self.wait_seconds is None or vm.load.memory.kind is not CurveKind.CONSTANT:
+            return self._remark(Rating.GOOD, headline, "The balloon will take back {size}.", size=size)
+        time = rough_time(self.wait_seconds + (assigned_bytes - final_bytes) / BALLOON_BYTES_PER_SECOND)
+        reason = "The balloon will take back {size} within about {time}."
+        return self._remark(Rating.GOOD, headline, reason, size=size, time=time)
 
 
 def doubt_on(cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> Remark | None:
-    """Return which figure of a remark is only a default. `is_demand_given`: it was just measured, or chosen."""
+    """Return which figure of a remark is only a default. `is_demand_given`: it was just measured."""
     if reason := _why_sizes_are_assumed(cluster, vm):
         return Remark(Rating.WARNING, reason)
     if is_demand_given or not vm.assigned_bytes:
         return None
+    vm = with_usual_demand(vm)  # A played demand says nothing about the guest.
     if source_of(cluster, Input.MEMORY_DEMAND, vm).is_guess:
         return Remark(Rating.UNKNOWN, _describe_guessed_demand(cluster, vm))
     return None

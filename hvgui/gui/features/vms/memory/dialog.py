@@ -7,7 +7,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.memory.answer import answer_of, remedy_for_shortage
-from hvgui.gui.features.vms.memory.demand_patterns import usual_loads
+from hvgui.gui.features.vms.memory.demand_patterns import is_any_demand_played
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.form import MemoryForm
 from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
@@ -68,9 +68,9 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
             self.form.fill_from(request)
 
     def reject(self) -> None:
-        """Close the dialog, and remind the user of a simulated demand that continues."""
-        if usual_loads(self.bridge).restoring(self.bridge.cluster):
-            reminder = tr("The simulated demand stays in effect. To end it, click 'Usual load' in Dynamic Memory.")
+        """Close the dialog, and remind the user of a played demand that continues."""
+        if is_any_demand_played(self.bridge.cluster):
+            reminder = tr("The played demand stays in effect. To end it, click 'Usual load' in Dynamic Memory.")
             self.context.window.show_message(reminder)
         super().reject()
 

@@ -18,6 +18,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_dynamic, memory_status, pressure, target_bytes
+from hvgui.cluster.rules.vms.memory_surplus import is_day_in_fast_motion
 from hvgui.cluster.rules.vms.peak_demand import DemandBasis
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
@@ -98,7 +99,11 @@ def _sizes_after_change(outlook: MemoryOutlook) -> _Sizes | None:
         highest = highest.with_assigned(settings.startup_bytes)  # The path begins after the balloon's first step.
     if peak is None or (outlook.restarts(vm) and target_bytes(peak.size_bytes, settings) <= highest.assigned_bytes):
         return highest
-    return _sizes_at_target(outlook, highest._replace(demand_bytes=peak.size_bytes), settings) or _held_back(path)
+    highest = highest._replace(demand_bytes=peak.size_bytes)
+    if is_day_in_fast_motion(peak.curve):
+        # Such a peak is over before the memory has reached its target.
+        highest = highest._replace(label="assigned at most")
+    return _sizes_at_target(outlook, highest, settings) or _held_back(path)
 
 
 def _sizes_at(path: MemoryPath, point: int, label: str) -> _Sizes:
@@ -124,6 +129,8 @@ def shortage_figures(shortage: MemoryShortage) -> tuple[Figure, Figure]:
     """Return the peak, and the limit that is below it."""
     peak, limit = format_compared_bytes(shortage.peak.size_bytes, shortage.settings.most_bytes)
     label = "at its peak" if shortage.peak.basis is DemandBasis.PATTERN else name_peak(shortage.peak)
+    if shortage.is_put_aside and shortage.peak.basis is DemandBasis.PATTERN:
+        label = "usual peak"
     return Figure(peak, tr(label), SHORTAGE_RATING), Figure(limit, tr(shortage.limit_name))
 
 

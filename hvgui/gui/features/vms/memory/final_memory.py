@@ -16,6 +16,7 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     takes_part,
     target_bytes,
 )
+from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.requests.checks.storage_checks import memory_file_room
 
@@ -31,6 +32,12 @@ class BalloonWait:
 
     end_seconds: float | None
     """On the lab's clock. None: only the real Hyper-V knows."""
+
+
+def rough_time(seconds: float) -> str:
+    """Format an estimated time of the balloon in steps of five seconds, or in whole minutes."""
+    step_seconds = 5 if seconds < 60 else 60
+    return format_seconds(max(1, round(seconds / step_seconds)) * step_seconds)
 
 
 def find_lasting_demand(vm: VirtualMachine) -> float | None:

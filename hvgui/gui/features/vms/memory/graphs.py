@@ -52,6 +52,8 @@ _MAX_SECONDS_BEFORE = 420.0
 _NAMED_LAYERS = 3
 _THIN_LAYER_SHARE = 0.08
 """A VM that stays below this share of its node would be a hairline in the node's graph, so a bar replaces that."""
+_PLENTY_SHARE = 0.15
+"""While a node has this share available, such a VM could grow as far as it's likely to, and needs no bar."""
 _NO_TITLE = QSize(1, 1)
 
 
@@ -89,7 +91,7 @@ class MemoryGraphs(QWidget):
         self._beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
         self.chart.put_beside(self.gauge)
         self.node_chart.put_beside(self._beside_node)
-        self.views = LowerViews(outlook)
+        self.views = LowerViews(outlook, self.wait_note)
         self.views.selected.connect(self.redraw)
         self.demand_chart: DemandChart | None = None
         """The graph of the demand is only made when it's first shown, so that the dialog opens sooner."""
@@ -114,6 +116,8 @@ class MemoryGraphs(QWidget):
             outlook.present(BALLOON, vm),
             settings.most_bytes,
             is_dynamic(outlook.cluster, vm),
+            vm.memory.settings.buffer_percent,
+            vm.memory.settings.least_bytes,
         )
         self._refit_scales(vm.id, settings.most_bytes)
         self._keep_fall_in_view(vm)
@@ -130,8 +134,7 @@ class MemoryGraphs(QWidget):
             title=tr("Memory of {name}", name=vm.name),
         )
         self._show_lower_view(vm)
-        levels = [float(np.median(sizes)) for _, sizes in self._ahead[:2] if wait is not None and len(sizes)]
-        self.wait_note.show_wait(wait, [*levels, *(limit.value for limit in limits)])
+        self.wait_note.show_wait(wait)
         self.gauge.show_shares(self._pointed_shares())
 
     def _refit_scales(self, vm: VmId, limit_bytes: int) -> None:
@@ -218,20 +221,37 @@ class MemoryGraphs(QWidget):
     # Its whole demand, or its node
 
     def _show_lower_view(self, vm: VirtualMachine) -> None:
-        peak = self._outlook.find_peak(vm)
-        self.views.refresh(peak)
-        if peak is None or self.views.node.isChecked():
+        outlook = self._outlook
+        shortage = outlook.find_shortage(vm)
+        # The graph explains the answer, which may be about the usual load while another demand is played.
+        is_put_aside = shortage is not None and shortage.is_put_aside
+        peak = outlook.find_usual_peak(vm) if is_put_aside else outlook.find_peak(vm)
+        self.views.refresh(peak, offers_node=not self._is_thin(vm) or not self._has_node_plenty(vm))
+        if self.views.node.isChecked():
+            self._show_node(vm)
+        else:
+            self.node_chart.hide()
+            self.node_bar.hide()
+        if peak is None or not self.views.demand.isChecked():
             if self.demand_chart is not None:
                 self.demand_chart.hide()
-            self._show_node(vm)
             return
-        self.node_chart.hide()
-        self.node_bar.hide()
         if self.demand_chart is None:
             self.demand_chart = DemandChart(self._outlook, self)
             self.column.addWidget(self.demand_chart, 2)
         self.demand_chart.show()
-        self.demand_chart.show_demand(peak)
+        self.demand_chart.show_demand(peak, is_played=outlook.is_played(vm) and not is_put_aside)
+
+    def _is_thin(self, vm: VirtualMachine) -> bool:
+        node = self._outlook.cluster.nodes[vm.owner]
+        return _likely_bytes(vm) < _THIN_LAYER_SHARE * node.memory_bytes
+
+    def _has_node_plenty(self, vm: VirtualMachine) -> bool:
+        cluster = self._outlook.cluster
+        node = cluster.nodes[vm.owner]
+        if node.unanswered_since_ns is not None or doubt_on_free_memory(cluster, node.id):
+            return False
+        return cluster.free_bytes_on(node.id) >= _PLENTY_SHARE * node.memory_bytes
 
     def _show_node(self, vm: VirtualMachine) -> None:
         cluster = self._outlook.cluster
@@ -240,11 +260,8 @@ class MemoryGraphs(QWidget):
         is_silent = node.unanswered_since_ns is not None or not node.is_up
         is_unknown = is_silent or is_reserve_unknown(cluster, node)
         self._available.setText("–" if is_unknown else format_bytes(max(0, cluster.free_bytes_on(node.id))))
-        settings = vm.memory.settings
-        likely_bytes = min(settings.most_bytes, USUAL_GROWTH * settings.startup_bytes)
-        is_thin = likely_bytes < _THIN_LAYER_SHARE * node.memory_bytes
         # Only the bar can show memory as unknown.
-        has_bar = is_thin or doubt_on_free_memory(cluster, node.id) is not None
+        has_bar = self._is_thin(vm) or doubt_on_free_memory(cluster, node.id) is not None
         self.node_chart.setVisible(not has_bar)
         self.node_bar.setVisible(has_bar and not is_silent)
         if not has_bar:
@@ -297,6 +314,11 @@ class MemoryGraphs(QWidget):
         if outlook.is_measured:
             balloon = None
         return replace(self._present, assigned_bytes=assigned, demand_bytes=demand or 0.0, balloon_bytes=balloon or 0.0)
+
+
+def _likely_bytes(vm: VirtualMachine) -> int:
+    settings = vm.memory.settings
+    return min(settings.most_bytes, USUAL_GROWTH * settings.startup_bytes)
 
 
 def _size_at(line: Line, moment_seconds: float) -> float | None:

@@ -1,4 +1,4 @@
-"""The two buttons below the graph of a VM's memory, which choose between its demand and its node's memory."""
+"""The two buttons below the graph of a VM's memory, which show its demand or its node's memory."""
 
 from __future__ import annotations
 
@@ -25,20 +25,19 @@ class LowerViews(QWidget):
 
     selected = Signal()
 
-    def __init__(self, outlook: MemoryOutlook) -> None:
+    def __init__(self, outlook: MemoryOutlook, wait_note: QWidget) -> None:
         super().__init__()
         self._outlook = outlook
         self._demand_decides = False
         self._user_wants_demand: bool | None = None
-        self.demand = push_button("", "view demand", partial(self._select, wants_demand=True))
+        self.demand = push_button("", "view demand", self._select_demand)
         self.node = push_button("", "view node memory", partial(self._select, wants_demand=False))
         for button in (self.demand, self.node):
             button.setCheckable(True)
-            button.setAutoExclusive(True)
-        self.setLayout(hbox(self.demand, self.node, spring(), margins=0, spacing=6))
+        self.setLayout(hbox(self.demand, self.node, spring(0), (wait_note, 1), margins=0, spacing=6))
 
-    def refresh(self, peak: PeakDemand | None) -> None:
-        """Name both views for the shown VM, whose demand has this peak, and select one."""
+    def refresh(self, peak: PeakDemand | None, *, offers_node: bool) -> None:
+        """Name the views for the shown VM, whose demand has this peak, and select one or none."""
         outlook = self._outlook
         vm = outlook.shown_vm
         metrics = self.fontMetrics()
@@ -50,8 +49,9 @@ class LowerViews(QWidget):
         if not self._is_user_busy():
             self._follow_answer()
         wants_demand = self._demand_decides if self._user_wants_demand is None else self._user_wants_demand
-        button = self.demand if wants_demand and peak is not None else self.node
-        button.setChecked(True)
+        self.demand.setChecked(wants_demand and peak is not None)
+        self.node.setChecked(offers_node and not self.demand.isChecked())
+        self.node.setVisible(offers_node)
 
     def _is_user_busy(self) -> bool:
         """Return whether something is being dragged, or a size is only half typed."""
@@ -72,7 +72,11 @@ class LowerViews(QWidget):
             return False
         # The graph above already shows all of a running guest's steady demand.
         is_steady = shortage.times is ALWAYS and shortage.peak.curve.kind is CurveKind.CONSTANT
-        return not (is_steady and vm.is_running)
+        return shortage.is_put_aside or not (is_steady and vm.is_running)
+
+    def _select_demand(self) -> None:
+        """As the only button, it shows and hides its graph."""
+        self._select(wants_demand=self.demand.isChecked() or not self.node.isHidden())
 
     def _select(self, *, wants_demand: bool) -> None:
         self._user_wants_demand = wants_demand

@@ -16,6 +16,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.vms.peak_demand import PeakDemand, find_peak_demand, replace_load
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.memory.demand_patterns import steady_demand
@@ -135,6 +136,14 @@ class MemoryOutlook:
         """Return the peak of a VM's demand, or of the one under the slider. None: the demand is a guess."""
         return find_peak_demand(self.cluster, self._with_trial(vm), self.now_seconds)
 
+    def is_played(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM's demand is only played, or is the one under the slider."""
+        return self._with_trial(vm).usual_demand is not None
+
+    def find_usual_peak(self, vm: VirtualMachine) -> PeakDemand | None:
+        """Return the peak of a VM's usual demand, whatever is played. None: that demand is a guess."""
+        return find_peak_demand(self.cluster, with_usual_demand(vm), self.now_seconds)
+
     def find_shortage(self, vm: VirtualMachine) -> MemoryShortage | None:
         """Return how the drafted limit of a VM is below that peak, if it is."""
         return find_shortage(self.cluster, self._with_trial(vm), self.drafted_settings(vm), self.now_seconds)
@@ -142,7 +151,7 @@ class MemoryOutlook:
     def _with_trial(self, vm: VirtualMachine) -> VirtualMachine:
         for request in self.trial:
             if request.vm == vm.id:
-                return replace_load(self.cluster, vm, request.load)
+                return replace_load(self.cluster, vm, request.load, is_played=request.is_played)
         return vm
 
     # The present

@@ -5,10 +5,9 @@ from __future__ import annotations
 from math import ceil, log2
 from typing import NamedTuple
 
-from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QKeyEvent
-from PySide6.QtWidgets import QComboBox, QSlider, QWidget
+from PySide6.QtWidgets import QFrame, QSlider
 
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
@@ -25,8 +24,16 @@ from hvgui.gui.features.vms.memory.balloon_inflation import (
     plan_squeeze,
     rivals_of,
 )
-from hvgui.gui.features.vms.memory.demand_patterns import PRESETS, PRESETS_BY_ID, steady_demand, usual_loads
-from hvgui.gui.features.vms.memory.final_memory import find_lasting_target
+from hvgui.gui.features.vms.memory.demand_patterns import (
+    PRESETS,
+    PRESETS_BY_ID,
+    is_any_demand_played,
+    play_demand,
+    preset_of,
+    restore_usual_demands,
+    steady_demand,
+)
+from hvgui.gui.features.vms.memory.final_memory import find_lasting_target, rough_time
 from hvgui.gui.features.vms.memory.outlook import BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.features.vms.memory.wait_note import is_any_job_running, skip_wait
 from hvgui.gui.model.scheduling.plain_timer import timer
@@ -59,10 +66,14 @@ class _Inflation(NamedTuple):
     curve: LoadCurve
     was_skipped: bool | None = None
     """None: the balloon's wait hasn't begun yet."""
+    wait_seconds: float = 0.0
 
 
-class SimulatedDemand(QWidget):
-    """The controls that set a guest's memory demand. A demand applies at once, and starts a paused clock."""
+class SimulatedDemand(QFrame):
+    """The controls that play a guest's memory demand, on a card apart from the settings.
+
+    A demand applies at once, and starts a paused clock.
+    """
 
     dragged = Signal()
     """Emitted when the demand under the held slider has changed, and when it is let go."""
@@ -71,10 +82,10 @@ class SimulatedDemand(QWidget):
 
     def __init__(self, outlook: MemoryOutlook, context: CommandContext) -> None:
         super().__init__()
+        self.setProperty("role", "card")
         self._outlook = outlook
         self._context = context
         self._bridge = outlook.bridge
-        self._usual = usual_loads(outlook.bridge)
         self._notch_bytes = MIB
         self._sent: _SentDemand | None = None
         """The last demand that was sent, until the VM has it."""
@@ -105,14 +116,14 @@ class SimulatedDemand(QWidget):
     def _lay_out(self) -> None:
         self.setLayout(
             vbox(
-                WrappedLabel(tr("Simulate the guest's memory demand"), role="strong"),
+                WrappedLabel(tr("Try a demand in the lab"), role="strong"),
                 self.slider,
                 hbox(Label(tr("Demand")), spring(), self.amount),
-                hbox(self.usual, self.squeeze, spring(), spacing=8),
                 form_of((self.pattern,)),
+                hbox(self.usual, self.squeeze, spring(), spacing=8),
                 self.note,
-                margins=0,
-                spacing=10,
+                margins=10,
+                spacing=8,
             )
         )
 
@@ -136,9 +147,9 @@ class SimulatedDemand(QWidget):
         set_tone(self.note, Rating.BAD if self._mistake else Ink.MUTED)
 
     def _offer_usual_load(self, why_not: str) -> None:
-        if not why_not and not self._usual.restoring(self._bridge.cluster):
+        if not why_not and not is_any_demand_played(self._bridge.cluster):
             why_not = tr("All guests have their usual load.")
-        enable_unless(self.usual, why_not, tr("Restores the original memory demand of all guests."))
+        enable_unless(self.usual, why_not, tr("Restores the usual memory demand of all guests."))
 
     def _offer_squeeze(self, squeeze: BalloonInflation, why_not: str) -> None:
         if squeeze.by_rivals:
@@ -168,12 +179,9 @@ class SimulatedDemand(QWidget):
             self.slider.setRange(0, notch_mib * ceil(reach_bytes / self._notch_bytes))
             self.slider.setValue(notch_mib * round(demand_bytes / self._notch_bytes))
         self._show_amount(demand_bytes)
-        if isinstance(self.pattern.control, QComboBox):
-            # The usual demand may rise and fall too.
-            self.pattern.control.setItemText(0, tr("None") if self._usual.is_tried(vm) else tr("As usual"))
         if self._sent is None:
             with QSignalBlocker(self.pattern):
-                self.pattern.value = self._usual.preset_of(vm)
+                self.pattern.value = preset_of(vm)
 
     def _show_amount(self, demand_bytes: float) -> None:
         """Round the demand as the graph's legend does, and keep a selection that the user is about to type over."""
@@ -192,15 +200,15 @@ class SimulatedDemand(QWidget):
         if self._sent is not None:
             return self._sent.curve.level * startup_bytes
         curve = vm.load.memory
-        if curve.kind is CurveKind.CONSTANT and self._usual.is_tried(vm):
+        if curve.kind is CurveKind.CONSTANT and vm.usual_demand is not None:
             return curve.level * startup_bytes
         return self._outlook.present(DEMAND, vm) or curve.usual * startup_bytes
 
     def _plan_squeeze(self) -> BalloonInflation:
         cluster = self._bridge.cluster
         vm = self._outlook.shown_vm
-        is_tried = any(self._usual.is_tried(rival) for rival in rivals_of(cluster, vm))
-        if is_tried and takes_part(cluster, vm) and is_squeezed(cluster, vm):
+        is_played = any(rival.usual_demand is not None for rival in rivals_of(cluster, vm))
+        if is_played and takes_part(cluster, vm) and is_squeezed(cluster, vm):
             # The button keeps its name, and a second click doesn't spoil the squeeze.
             text = tr("The other VMs demand their maximum until you click 'Usual load'. Memory is shared by weight.")
             return BalloonInflation(text, by_rivals=True)
@@ -217,7 +225,7 @@ class SimulatedDemand(QWidget):
             return tr(PRESETS_BY_ID[self.pattern.value].explanation)
         inflation = self._inflation_of(vm)
         if inflation is not None and inflation.was_skipped:
-            return tr("The clock has skipped the minutes for which the balloon waits.")
+            return tr("Skipped {time}, until Hyper-V reclaims the memory.", time=rough_time(inflation.wait_seconds))
         if inflation is not None and inflation.was_skipped is False and vm.surplus is not None:
             return tr("Another job was running, so the balloon's wait wasn't skipped.")
         if takes_part(cluster, vm) and is_peak(vm.load.memory):
@@ -240,7 +248,10 @@ class SimulatedDemand(QWidget):
             return
         has_fallen = abs(vm.surplus.target_bytes - (find_lasting_target(vm) or 0.0)) <= MIB
         if has_fallen and self._bridge.pace.playing:
-            self._inflation = inflation._replace(was_skipped=not is_any_job_running(self._bridge))
+            self._inflation = inflation._replace(
+                was_skipped=not is_any_job_running(self._bridge),
+                wait_seconds=vm.surplus.due_second - self._outlook.now_seconds,
+            )
             if self._inflation.was_skipped:
                 skip_wait(self._bridge, vm.surplus.due_second)
 
@@ -259,8 +270,7 @@ class SimulatedDemand(QWidget):
         if not self.slider.isSliderDown():
             self._pause.start()
             return
-        vm = self._outlook.shown_vm
-        self._outlook.trial = (SetLoad(vm.id, replace(vm.load, memory=self._slider_demand())),)
+        self._outlook.trial = (play_demand(self._outlook.shown_vm, self._slider_demand()),)
         self.dragged.emit()
 
     def _on_slider_changed(self) -> None:
@@ -301,19 +311,19 @@ class SimulatedDemand(QWidget):
 
     def _try(self, curve: LoadCurve) -> None:
         self._sent = _SentDemand(curve, self._bridge.time_ns)
-        self._send((self._usual.trying(self._outlook.shown_vm, curve),))
+        self._send((play_demand(self._outlook.shown_vm, curve),))
 
     def _squeeze(self) -> None:
         records = self._bridge.cluster.vms
         squeeze = self._plan_squeeze()
         demands = squeeze.demands
-        self._send_by_button(tuple(self._usual.trying(records[vm], curve) for vm, curve in demands.items()))
+        self._send_by_button(tuple(play_demand(records[vm], curve) for vm, curve in demands.items()))
         shown = self._outlook.shown_vm.id
         if shown in demands and not squeeze.by_rivals:
             self._inflation = _Inflation(shown, demands[shown])
 
     def _restore(self) -> None:
-        self._send_by_button(self._usual.restoring(self._bridge.cluster))
+        self._send_by_button(restore_usual_demands(self._bridge.cluster))
 
     def _send_by_button(self, requests: tuple[SetLoad, ...]) -> None:
         self._sent = None
