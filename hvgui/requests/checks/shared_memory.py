@@ -40,8 +40,9 @@ class _Guest:
     """A VM's claim on its node at each of the moments, in bytes."""
 
     settings: MemorySettings
+    demand: _Values
     needed: _Values
-    """Its demand, within its limits."""
+    """The demand, within its limits."""
     wanted: _Values
     """The same with its buffer."""
     has_time_of_day: bool = False
@@ -77,15 +78,16 @@ def _judge(cluster: Cluster, vms: Sequence[VirtualMachine], before: VirtualMachi
         subject = f"Other VMs on {node.name}"
     if not is_short.any():
         return None
-    wanted = np.sum([guest.wanted for guest in guests], axis=0)
-    worst = int(np.where(is_short, wanted, 0.0).argmax())
-    when = ""
+    demand = np.sum([guest.demand for guest in guests], axis=0)
+    worst = int(np.where(is_short, demand, 0.0).argmax())
+    when = "of memory"
     if not is_short.all():
         when = _describe_moment(worst) if any(guest.has_time_of_day for guest in guests) else "at times"
     # VMs with static memory are left out of the room, and belong to both figures.
     fixed_bytes = node.memory_for_vms_bytes - room_bytes
-    total, size = format_compared_bytes(wanted[worst] + fixed_bytes, node.memory_for_vms_bytes)
-    text = f"{subject} may be short {when or 'of memory'}. {node.name} has {size} for VMs that want {total}."
+    wanted_bytes = sum(guest.wanted[worst] for guest in guests)
+    total, size = format_compared_bytes(wanted_bytes + fixed_bytes, node.memory_for_vms_bytes)
+    text = f"{subject} may be short {when}. {node.name} has {size} for VMs that want {total}."
     remedy = "Shut down a VM, or add memory." if cluster.is_standalone else "Move a VM to another node."
     return warning(UNMET_DEMAND, text, remedy)
 
@@ -100,12 +102,12 @@ def _claim_of(cluster: Cluster, vm: VirtualMachine) -> _Guest:
     settings = vm.memory.settings
     if not is_dynamic(cluster, vm) or source_of_demand(cluster, vm).is_guess:
         least = np.full(len(_MOMENTS_SECONDS), float(settings.least_bytes))
-        return _Guest(settings, least, least)
+        return _Guest(settings, least, least, least)
     curve = vm.load.memory
     demand = _course_of(curve) * settings.startup_bytes
     with_buffer = demand * (1.0 + settings.buffer_percent / 100.0)
     limits = (settings.least_bytes, settings.most_bytes)
-    return _Guest(settings, np.clip(demand, *limits), np.clip(with_buffer, *limits), _has_time_of_day(curve))
+    return _Guest(settings, demand, np.clip(demand, *limits), np.clip(with_buffer, *limits), _has_time_of_day(curve))
 
 
 def _is_first_short(guests: Sequence[_Guest], room_bytes: int) -> NDArray[np.bool_]:

@@ -9,14 +9,19 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.values.units import GIB, MIB
+from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.state.world import Silent
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.following.record_changes import changes_between
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.checks.memory_shortage import find_shortage
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.request_cases.memory_cases import vm_named
@@ -156,3 +161,12 @@ def test_limit_is_judged_by_the_highest_poll_also_in_the_recording(tmp_path):
     for cluster in (followed, Cluster(import_inventory(tmp_path / "c.hvrec").record)):
         shortage = find_shortage(cluster, vm_named(cluster, vm.name), vm.memory.settings)
         assert (shortage.peak.size_bytes, shortage.times) == (20 * GIB, None)
+
+
+def test_forecast_of_a_lower_minimum_has_the_wait_of_the_balloon():
+    vm = replace(dynamic_guest(0, 500, startup_mib=4096, minimum_mib=4096), assigned_bytes=4 * GIB)
+    world = world_of_moment(memory_record([vm]), 0)
+    run.apply(world, SetMemory(vm.id, replace(vm.memory.settings, minimum_bytes=GIB)), Silent())
+    for second, size_bytes in ((60, 4 * GIB), (300, GIB)):
+        run.advance_to(world, second * NANOSECONDS, Silent())
+        assert world.cluster.vms[vm.id].assigned_bytes == size_bytes

@@ -25,6 +25,7 @@ from hvgui.exchange.tables.sizing_plan import NewNodes, SizingPlan
 from hvgui.exchange.tables.table import ListedInventory, ListedVm, MeasuredLoad
 from hvgui.lab.forecasts.demand_course import calculate_course, choose_span
 from hvgui.requests.checks.memory_shortage import DEMAND_ABOVE_LIMIT, find_shortage, is_limit_assumed
+from hvgui.requests.checks.memory_warnings import memory_warnings
 from hvgui.requests.conditions.checked import check_conditions
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
@@ -166,8 +167,8 @@ def test_drawn_bursts_are_those_of_the_simulation():
     curve = LoadCurve(CurveKind.BURSTY, 1, 2, 60, burst_share=0.4)
     world = new_world(memory_record([small_vm(0), build_guest(curve, 1)]), seed=5)
     times, values = calculate_course(curve, 1, world.random_key, choose_span(curve, 700.0))
-    simulated = world.guests.wanted_in(Use.MEMORY, range(600, 1200), world.cluster, world.random_key)
-    assert (times[0], times[-1], set(values)) == (600, 1200, {1, 3})
+    simulated = world.guests.wanted_in(Use.MEMORY, range(700, 1300), world.cluster, world.random_key)
+    assert (times[0], times[-1], set(values)) == (700, 1300, {1, 3})
     assert np.array_equal(values[:-1], simulated[:, 1])
 
 
@@ -267,10 +268,10 @@ def test_table_gives_a_peak_but_no_times():
     "name",
     ["article-lab", "small-business", "medium-business", "hyperconverged", "inherited-october.json", "one-host.json"],
 )
-def test_no_vm_of_a_sample_is_short(name):
+def test_no_vm_of_a_sample_warns(name):
     if name.endswith(".json"):
         record = read_inventory(shipped_file(f"samples/{name}")).record
     else:
         record = sample(newest_edition(name))
     cluster = Cluster(record)
-    assert not [vm.name for vm in record.vms if find_shortage(cluster, vm, vm.memory.settings)]
+    assert not [problem for vm in record.vms for problem in memory_warnings(cluster, vm, vm.memory.settings)]

@@ -8,6 +8,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.conditions.memory import DYNAMIC_MEMORY
 from hvgui.requests.core.problems import blockers
+from hvgui.requests.findings.unknowns import not_checked
 from tests.harness.inventories.collected_inventories import cluster_of
 from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.request_cases.memory_cases import CASES, change_of
@@ -41,7 +42,7 @@ def test_broken_condition_is_told_and_its_fix_mends_it(cluster, case):
 
 def test_every_condition_has_a_case_unless_no_check_can_tell_it():
     keys = {condition.key for condition in DYNAMIC_MEMORY.conditions}
-    assert keys - {case.key for case in CASES} == {"Y7", "Y9"}
+    assert keys - {case.key for case in CASES} == {"Y7", "Y9", "Y14"}
 
 
 @pytest.mark.parametrize("name", ["WEB", "WIKI"])
@@ -50,6 +51,13 @@ def test_sound_vm_is_quiet_and_only_its_applications_and_unread_peaks_are_unknow
     assert request.check(cluster) == ()
     not_passed = {key: state.name for key, state in states_of(cluster, request).items() if state.name != "PASSED"}
     assert not_passed == {"Y7": "UNKNOWN", "Y9": "IN_FORECAST", "Y10": "IN_FORECAST", "Y13": "UNKNOWN"}
+
+
+def test_only_a_lower_minimum_leaves_the_file_cache_unchecked(cluster):
+    lower, wider = change_of(cluster, "WEB", minimum_bytes=GIB // 2), change_of(cluster, "WEB", maximum_bytes=64 * GIB)
+    assert "the guest's file cache" in not_checked(cluster, [lower])
+    assert states_of(cluster, lower)["Y14"] is ConditionState.UNKNOWN
+    assert "the guest's file cache" not in not_checked(cluster, [wider])
 
 
 def test_facts_that_an_older_collector_left_out_never_pass(tmp_path):

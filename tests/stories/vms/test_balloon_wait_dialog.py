@@ -67,7 +67,7 @@ def test_inflate_balloon_skips_the_wait_unless_another_job_runs(qtbot, furnished
     if is_busy:
         dialog.bridge.submit(LiveMigrate(VmId(1), NodeId(0)))
     dialog.form.trial.squeeze.click()
-    qtbot.waitUntil(lambda: "skipped" in dialog.form.trial.note.text())
+    qtbot.waitUntil(lambda: "skipped" in dialog.form.trial.note.text().lower())
     assert len(skips) == (0 if is_busy else 1)
     assert ("Another job" in dialog.form.trial.note.text()) is is_busy
     if not is_busy:
@@ -105,5 +105,5 @@ def test_day_in_fast_motion_is_called_so_and_its_peak_is_that_of_the_pattern(qtb
     day = LoadCurve(CurveKind.DAILY, level=3.0, swing=2.0, period_seconds=600.0, peak_seconds=200.0)
     dialog = opened(qtbot, furnished, replace(dynamic_guest(0), load=Load(memory=day), assigned_bytes=2400 * MIB))
     dialog.redraw()
-    assert "take 6\N{NO-BREAK SPACE}GB" in dialog.answer.brief.summary
+    assert "needs up to 5\N{NO-BREAK SPACE}GB" in dialog.answer.brief.summary
     assert "fast motion" in str(dialog.answer.brief.details)

@@ -122,8 +122,6 @@ def assert_ends_at_the_engines_values(qtbot, dialog):
     assert last_value(graphs.chart, "Balloon") == pytest.approx(sample_.vm_memory_balloon_bytes[vm.id])
     assert graphs.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
     if graphs.node_chart.isHidden():
-        free = format_bytes(dialog.bridge.cluster.free_bytes_on(vm.owner))
-        assert f"{free} available" in graphs.node_bar.caption.text().replace(" is available", " available")
         return
     assert last_value(graphs.node_chart, vm.name) == pytest.approx(assigned)
     layers = sum(one.measured[1][-1] for one in graphs.node_chart.curves if one.stacked)
@@ -145,7 +143,7 @@ def test_balloon_inflates_in_the_test_lab_as_the_guide_says(qtbot, furnished):
     # The forecast follows the held slider, and letting go starts the clock.
     slider.setSliderDown(True)
     slider.setValue(slider.maximum() // 2)
-    says(qtbot, dialog, "At its peak it will take 3.6 GB")
+    says(qtbot, dialog, "It will grow to 3.6 GB in about 10 s")
     assert "to 3 GB. APP01 receives 3.6 GB" in page
     assert not app.bridge.pace.playing
     slider.setSliderDown(False)
@@ -214,7 +212,6 @@ def test_static_vm_is_offered_limits_and_a_restart_and_then_a_balloon(qtbot, fur
     assert_ends_at_the_engines_values(qtbot, dialog)
     assert "HOST1 has enough memory even if the other VMs reach their maximum." in label_text(dialog, "trial note")
     assert dialog.form.trial.squeeze.text() == "&Inflate balloon"
-    assert dialog.graphs.node_bar.isVisible()
     click(qtbot, dialog, "squeeze")
     until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > 3.5 * GIB)
 

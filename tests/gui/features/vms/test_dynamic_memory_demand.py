@@ -9,6 +9,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.memory_surplus import BALLOON_WAIT_SECONDS
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.balloon_inflation import plan_squeeze
+from hvgui.gui.features.vms.memory.demand_patterns import PRESETS_BY_ID, play_demand, preset_of
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.clusters.small_cluster import small_vm
 from tests.harness.engine.memory_labs import assigned_mib, dynamic_guest, memory_lab, now_seconds
@@ -69,3 +70,15 @@ def test_reason_is_given_when_there_can_be_no_balloon(vm, gigabytes, reason):
     plan = plan_squeeze(cluster, cluster.vms[VM], 0.0)
     assert not plan.demands
     assert reason in plan.explanation
+
+
+def test_web_server_inflates_the_balloon_with_each_wave():
+    lab = memory_lab(dynamic_guest(0, startup_mib=2048))
+    lab.run(5)
+    lab.ask(play_demand(lab.vm, PRESETS_BY_ID["web"].curve(now_seconds(lab))))
+    assert preset_of(lab.vm) == "web"
+    for _ in range(3):
+        lab.run(75)
+        low_mib = assigned_mib(lab)
+        lab.run(45)
+        assert low_mib < 0.7 * assigned_mib(lab)

@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, find_peak_demand
+from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, find_peak_demand, replace_load
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.vms.memory.demand_patterns import steady_demand
 from hvgui.gui.features.vms.memory.diagnosis import MemoryDiagnosis, doubt_on
@@ -40,7 +40,7 @@ def judge(cluster, vm, path, peak_bytes=None):
             (2, 2, 2, 2),
             (3, 2, 1.6, 1.6),
             "accent",
-            "it will take 2.4 GB. At that peak, NODE1 will have 1.6 GB available",
+            "It will grow to 2.4 GB in about 5 s. At that peak, NODE1 will have 1.6 GB available",
         ),
         ((1, 1.5, 2.4, 2.4), (2, 2, 2, 2), (0, 0, 0, 0), "accent", "will get what it needs"),
         ((4, 4, 4), (5, 3.8, 3.8), (1, 1, 1), "accent", "will get what it needs"),
@@ -131,12 +131,14 @@ def test_remark_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
 
 
 @pytest.mark.parametrize("is_dynamic", [False, True])
-def test_remark_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(is_dynamic, tmp_path):
+def test_remark_on_an_assumed_demand_is_only_good_once_it_is_measured(is_dynamic, tmp_path):
     inventory = sound_inventory() | {"history": [], "samples": []}
     cluster = cluster_of(inventory, tmp_path)
     vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
     assert doubt_on(cluster, vm, is_demand_given=False).rating is Rating.UNKNOWN
     assert doubt_on(cluster, vm, is_demand_given=True) is None
+    played = replace_load(cluster, vm, replace(vm.load, memory=steady_demand(vm, GIB)), is_played=True)
+    assert doubt_on(cluster, played, is_demand_given=False).rating is Rating.UNKNOWN
 
 
 CALM_PATH = MemoryPath(*(np.full(3, size * GIB) for size in (1.0, 0.8, 20.0)))

@@ -94,9 +94,10 @@ def test_memory_that_cannot_follow_the_demand_is_told_once(qtbot, opened, name, 
 @pytest.mark.thorough
 def test_node_that_is_down_has_no_available_memory(qtbot, grove, opened):
     dialog = opened("vm.memory", "WEB")
-    assert dialog.graphs.node_bar.isVisible()
+    assert "free on" in dialog.answer.brief.figures_text
     dialog.bridge.submit_all((CrashNode(grove.vm("WEB").owner),), starts_clock=True)
-    qtbot.waitUntil(dialog.graphs.node_bar.isHidden)
+    qtbot.waitUntil(lambda: "free on" not in dialog.answer.brief.figures_text)
+    assert dialog.graphs.node_bar.isHidden()
 
 
 @pytest.mark.thorough

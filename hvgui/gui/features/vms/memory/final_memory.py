@@ -16,7 +16,6 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     takes_part,
     target_bytes,
 )
-from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.requests.checks.storage_checks import memory_file_room
 
@@ -36,8 +35,9 @@ class BalloonWait:
 
 def rough_time(seconds: float) -> str:
     """Format an estimated time of the balloon in steps of five seconds, or in whole minutes."""
-    step_seconds = 5 if seconds < 60 else 60
-    return format_seconds(max(1, round(seconds / step_seconds)) * step_seconds)
+    if seconds < 55:
+        return f"{5 * max(1, round(seconds / 5))}\N{NO-BREAK SPACE}s"
+    return f"{round(seconds / 60)}\N{NO-BREAK SPACE}min"
 
 
 def find_lasting_demand(vm: VirtualMachine) -> float | None:

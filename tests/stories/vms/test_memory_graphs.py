@@ -1,0 +1,102 @@
+"""Each curve of Dynamic Memory is what its name says: it's held against an engine that runs on its own."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
+from hvgui.engine.dynamic_memory import demand_of
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
+from hvgui.gui.model.objects import vm_ref
+from tests.harness.engine.memory_labs import dynamic_guest, memory_lab, memory_record
+from tests.harness.window.live_dialogs import right_click
+from tests.harness.window.user_actions import visible_widget
+
+VM = VmId(0)
+NOW_SECONDS = 100
+WAVES = LoadCurve(CurveKind.DAILY, level=3, swing=2.5, period_seconds=120, peak_seconds=40)
+
+
+def build_guests(curve, **first):
+    guests = (dynamic_guest(0, **first), dynamic_guest(1))
+    return [replace(vm, load=replace(vm.load, memory=curve)) for vm in guests]
+
+
+def opened(qtbot, furnished, guests, gigabytes):
+    app = furnished(memory_record(guests, gigabytes))
+    app.bridge.skip_to(NOW_SECONDS * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns == NOW_SECONDS * NANOSECONDS)
+    right_click(qtbot, app, vm_ref(VM), "Dynamic Memory...")
+    dialog = visible_widget(app, DynamicMemoryDialog)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current and dialog.graphs.chart.drawing is not None)
+    dialog.redraw()
+    return dialog
+
+
+def simulate(guests, gigabytes, seconds):
+    """Return what the engine has in each second, by the names of the curves."""
+    lab = memory_lab(*guests, gigabytes=gigabytes)
+    rows = []
+    for second in range(seconds):
+        lab.until(second)
+        own, other = (vm.assigned_bytes for vm in lab.world.cluster.vms.values())
+        rows.append((own, other, demand_of(lab.world)[VM]))
+    own, other, demand = np.array(rows).T
+    return {"Assigned": own, "VM00": own, "VM01": other, "Demand": demand, "Balloon": np.maximum.accumulate(own) - own}
+
+
+def assert_is_true(line, truth):
+    times, sizes = line
+    assert len(times) > 1
+    assert sizes == pytest.approx(truth[times.astype(int)], abs=MIB)
+
+
+@pytest.mark.quick_cases("full node")
+@pytest.mark.parametrize(
+    ("gigabytes", "maximum_gb"), [(9, 8), (30, 8), (30, 4)], ids=["full node", "room", "low maximum"]
+)
+def test_curves_are_those_of_the_engine_and_stay_within_their_limits(qtbot, furnished, gigabytes, maximum_gb):
+    guests = build_guests(WAVES, maximum_mib=maximum_gb * 1024)
+    truth = simulate(guests, gigabytes, NOW_SECONDS + 361)
+    graphs = opened(qtbot, furnished, guests, gigabytes).graphs
+    for name in ("Assigned", "Demand", "Balloon"):
+        assert_is_true(graphs.chart.curve(name).measured, truth[name])
+        assert_is_true(graphs.chart.curve(name).forecast, truth[name])
+    assigned = graphs.chart.curve("Assigned")
+    for _, sizes in (assigned.measured, assigned.forecast):
+        assert 512 * MIB <= sizes.min() <= sizes.max() <= maximum_gb * GIB
+
+    graphs.views.node.click()
+    for name in ("VM00", "VM01"):
+        assert_is_true(graphs.node_chart.curve(name).measured, truth[name])
+    node = graphs._outlook.cluster.nodes[guests[0].owner]
+    assert_is_true(graphs.node_chart.curves[-1].forecast, node.root_reserve_bytes + truth["VM00"] + truth["VM01"])
+    stack = sum(curve.measured[1] for curve in graphs.node_chart.curves if curve.stacked)
+    assert stack.max() <= node.memory_bytes
+
+    graphs.views.demand.click()
+    times, sizes = graphs.demand_chart.curve("Demand").measured
+    assert times[0] == NOW_SECONDS, "the pattern says nothing about the past"
+    assert_is_true((times[:-1], sizes[:-1]), truth["Demand"])
+
+
+@pytest.mark.thorough
+def test_shared_peak_is_amber_and_promises_nothing(qtbot, furnished):
+    dialog = opened(qtbot, furnished, build_guests(LoadCurve(CurveKind.DAILY, 4, 3)), 12)
+    brief = dialog.answer.brief
+    assert (brief.rating, brief.headline_and_quiet_line[0]) == (Rating.WARNING, "VM00 may be short around 14:00.")
+    assert "what it needs" not in dialog.answer.text
+
+
+@pytest.mark.thorough
+def test_node_with_plenty_has_no_bar_and_the_demand_can_be_hidden_again(qtbot, furnished):
+    graphs = opened(qtbot, furnished, build_guests(WAVES), 200).graphs
+    assert not any(view.isVisible() for view in (graphs.node_bar, graphs.node_chart, graphs.views.node))
+    for is_shown in (True, False):
+        graphs.views.demand.click()
+        assert graphs.demand_chart.isVisible() is is_shown
