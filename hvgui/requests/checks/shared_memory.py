@@ -18,7 +18,7 @@ from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS, CurveKin
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
-from hvgui.cluster.rules.vms.dynamic_memory import QUANTUM_BYTES, is_dynamic, takes_part
+from hvgui.cluster.rules.vms.dynamic_memory import QUANTUM_BYTES, is_dynamic, takes_part, target_bytes
 from hvgui.cluster.rules.vms.peak_demand import source_of_demand
 from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.values.calendar import format_time_of_day
@@ -53,11 +53,16 @@ def find_unmet_demand(cluster: Cluster, vm: VirtualMachine, settings: MemorySett
     present = cluster.vms.get(vm.id, vm)
     if not settings.dynamic and not present.assigned_bytes:
         return None  # Its start is checked instead.
-    rivals = [other for other in cluster.vms_owned_by(vm.owner) if other.id != vm.id and takes_part(cluster, other)]
-    room_bytes = cluster.free_bytes_on(vm.owner) + sum(guest.assigned_bytes for guest in (present, *rivals))
-    if settings.most_bytes + sum(rival.memory.settings.most_bytes for rival in rivals) <= room_bytes:
+    others = [other for other in cluster.vms_owned_by(vm.owner) if other.memory.settings.dynamic and other.id != vm.id]
+    own_room_bytes = cluster.free_bytes_on(vm.owner) + present.assigned_bytes
+    changed = resized(vm, settings)
+    # This settles most nodes, and is quick enough for a selection of thousands of VMs.
+    growth_bytes = sum([max(0.0, _most_wanted_bytes(other) - other.assigned_bytes) for other in others])
+    if _most_wanted_bytes(changed) + growth_bytes <= own_room_bytes or doubt_on_free_memory(cluster, vm.owner):
         return None
-    guests = [resized(vm, settings), *rivals]
+    rivals = [other for other in others if takes_part(cluster, other)]
+    room_bytes = own_room_bytes + sum(rival.assigned_bytes for rival in rivals)
+    guests = [changed, *rivals]
     usual = [with_usual_demand(guest) for guest in guests]
     problem = _judge(cluster, usual, with_usual_demand(vm), room_bytes)
     if problem is None and any(guest.usual_demand is not None for guest in guests):
@@ -67,8 +72,6 @@ def find_unmet_demand(cluster: Cluster, vm: VirtualMachine, settings: MemorySett
 
 def _judge(cluster: Cluster, vms: Sequence[VirtualMachine], before: VirtualMachine, room_bytes: int) -> Problem | None:
     """The first of the `vms` is the one whose settings are checked, and `before` is that VM without them."""
-    if sum(map(_most_wanted_bytes, vms)) <= room_bytes or doubt_on_free_memory(cluster, before.owner):
-        return None
     guests = [_claim_of(cluster, vm) for vm in vms]
     node = cluster.nodes[before.owner]
     is_short = _is_first_short(guests, room_bytes)
@@ -94,8 +97,9 @@ def _judge(cluster: Cluster, vms: Sequence[VirtualMachine], before: VirtualMachi
 
 def _most_wanted_bytes(vm: VirtualMachine) -> float:
     settings = vm.memory.settings
-    wanted_bytes = vm.load.memory.highest * settings.startup_bytes * (1.0 + settings.buffer_percent / 100.0)
-    return min(max(wanted_bytes, settings.least_bytes), settings.most_bytes)
+    if vm.usual_demand is not None:
+        return settings.most_bytes
+    return target_bytes(vm.load.memory.busiest * settings.startup_bytes, settings)
 
 
 def _claim_of(cluster: Cluster, vm: VirtualMachine) -> _Guest:

@@ -262,10 +262,12 @@ def test_day_is_shown_while_its_peak_decides_the_answer(qtbot, furnished, state)
     slider = dialog.form.trial.slider
     slider.setSliderDown(True)
     slider.setValue(slider.singleStep())
-    until(qtbot, lambda: not dialog.answer.brief.rating.is_trouble)
-    assert day.isVisible(), "views don't switch during a drag"
+    says(qtbot, dialog, "VM00 will be short at its usual load")
     slider.setSliderDown(False)
-    until(qtbot, day.isHidden)
+    until(qtbot, lambda: dialog.job.outlook.shown_vm.usual_demand)
+    dialog.redraw()
+    assert dialog.answer.brief.figures_text == "10.5 GB usual peak, 8 GB maximum"
+    assert (day.isVisible(), day.style_of_chart.title) == (True, "Usual load")
 
 
 @pytest.mark.thorough
