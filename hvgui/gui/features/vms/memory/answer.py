@@ -155,7 +155,8 @@ def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> 
     lines = list(filter(None, (news, *lines, *_notes(outlook, brief.rating))))
     quiet_line = lines.pop(0) if lines else ""
     if brief.rating is Rating.GOOD and outlook.draft.changes:
-        quiet_line = f"{quiet_line} {tr('Clients stay connected.')}".strip()
+        effect = tr("Nothing is interrupted.") if outlook.is_measured else tr("Clients stay connected.")
+        quiet_line = f"{quiet_line} {effect}".strip()
     return with_explanations(replace(brief, outcome=quiet_line), [*lines, _slow_balloon_note(outlook)])
 
 
