@@ -24,7 +24,7 @@ _MIN_RAMP_MARGIN_SECONDS = 30.0
 def choose_span(curve: LoadCurve, now_seconds: float) -> tuple[float, float]:
     """Return the span that shows a pattern: a day, or a few periods.
 
-    It never reaches into the past, in which the guest may have had another demand.
+    It begins now, because the guest may have had another demand in the past.
     """
     start_seconds = float(math.floor(now_seconds))
     period_seconds = curve.period_seconds
@@ -42,6 +42,8 @@ def choose_span(curve: LoadCurve, now_seconds: float) -> tuple[float, float]:
             start_seconds = max(start_seconds, _next_day_with_peak(curve, now_seconds))
         else:
             length_seconds = _length_for_cycle(cycle_seconds)
+    # The span only moves by whole points, so that a graph needn't be calculated again in each frame.
+    start_seconds -= start_seconds % math.ceil(length_seconds / _MAX_POINTS)
     return start_seconds, start_seconds + length_seconds
 
 
