@@ -63,14 +63,16 @@ def find_unmet_demand(cluster: Cluster, vm: VirtualMachine, settings: MemorySett
     rivals = [other for other in others if takes_part(cluster, other)]
     room_bytes = own_room_bytes + sum(rival.assigned_bytes for rival in rivals)
     guests = [changed, *rivals]
-    usual = [with_usual_demand(guest) for guest in guests]
-    problem = _judge(cluster, usual, with_usual_demand(vm), room_bytes)
-    if problem is None and any(guest.usual_demand is not None for guest in guests):
-        return _judge(cluster, guests, vm, room_bytes)
-    return problem
+    if any(guest.usual_demand is not None for guest in guests):
+        usual = [with_usual_demand(guest) for guest in guests]
+        if problem := _judge(cluster, usual, with_usual_demand(vm), room_bytes, verb="usually want"):
+            return problem
+    return _judge(cluster, guests, vm, room_bytes)
 
 
-def _judge(cluster: Cluster, vms: Sequence[VirtualMachine], before: VirtualMachine, room_bytes: int) -> Problem | None:
+def _judge(
+    cluster: Cluster, vms: Sequence[VirtualMachine], before: VirtualMachine, room_bytes: int, verb: str = "want"
+) -> Problem | None:
     """The first of the `vms` is the one whose settings are checked, and `before` is that VM without them."""
     guests = [_claim_of(cluster, vm) for vm in vms]
     node = cluster.nodes[before.owner]
@@ -90,7 +92,7 @@ def _judge(cluster: Cluster, vms: Sequence[VirtualMachine], before: VirtualMachi
     fixed_bytes = node.memory_for_vms_bytes - room_bytes
     wanted_bytes = sum(guest.wanted[worst] for guest in guests)
     total, size = format_compared_bytes(wanted_bytes + fixed_bytes, node.memory_for_vms_bytes)
-    text = f"{subject} may be short {when}. {node.name} has {size} for VMs that want {total}."
+    text = f"{subject} may be short {when}. {node.name} has {size} for VMs that {verb} {total}."
     remedy = "Shut down a VM, or add memory." if cluster.is_standalone else "Move a VM to another node."
     return warning(UNMET_DEMAND, text, remedy)
 

@@ -86,7 +86,7 @@ def test_demand_that_is_played_on_a_neighbor_hides_no_shared_peak():
     lab = memory_lab(*build_guests(AFTERNOON, AFTERNOON), gigabytes=12)
     neighbor = lab.world.cluster.vms[VmId(1)]
     lab.ask(SetLoad(neighbor.id, replace(neighbor.load, memory=LoadCurve(level=1)), is_played=True))
-    assert "around 14:00" in warning_of(lab.world.cluster)
+    assert "around 14:00. NODE1 has 12 GB for VMs that usually want 16 GB" in warning_of(lab.world.cluster)
 
 
 def test_guessed_demands_give_no_warning(tmp_path):

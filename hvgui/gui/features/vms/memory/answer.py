@@ -240,6 +240,9 @@ def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAn
     brief = extended(Brief(lead.text, lead.rating, code=lead.code, figures=figures), reasons, details)
     if brief.code == DEMAND_ABOVE_LIMIT and (shortage := next(_find_shortages(outlook), None)):
         brief = replace(brief, figures=shortage_figures(shortage))
+    elif brief.code == UNMET_DEMAND:
+        # The memory that is free now would seem to contradict it, and the sentence has the figures that matter.
+        brief = replace(brief, figures=())
     leader = find_worse_reason(lead.rating, reasons) or lead
     is_judgment = any(leader is judgment for judgment in judgments.values())
     leading_judgment = leader if is_judgment and isinstance(leader, MemoryRemark) else None

@@ -339,8 +339,9 @@ class MemoryDiagnosis:
         good_news = self._good_news()
         if not is_starving(self.path.demand_bytes[0], self.path.assigned_bytes[0]):
             return good_news
-        remark = self._remark(Rating.IN_PROGRESS, "{vm} will get what it needs", "It's short of memory for now.")
-        return reduce(MemoryRemark.followed_by, good_news.lines[1:], remark)
+        remark = self._remark(Rating.IN_PROGRESS, "{vm} will get what it needs")
+        reason = " ".join((tr("It's short for now."), *good_news.lines[1:2]))
+        return reduce(MemoryRemark.followed_by, (reason, *good_news.lines[2:]), remark)
 
     def _good_news(self) -> MemoryRemark:
         assigned = self.path.assigned_bytes
