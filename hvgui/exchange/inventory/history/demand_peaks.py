@@ -56,4 +56,5 @@ def _peak_of(history: Sequence[Series]) -> float:
 
 def _known_values(history: Sequence[Series]) -> Values:
     values = np.concatenate([np.zeros(0), *(series.values for series in history)])
-    return values[~np.isnan(values)]
+    known: Values = values[~np.isnan(values)]
+    return known
