@@ -17,6 +17,7 @@ from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve, MemoryRegion
 from hvgui.cluster.records.vms import VirtualMachine, memory_files
+from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS, by_the_clock
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.cluster_builder import random_guid
 from hvgui.exchange.building.hardware import PROCESSORS
@@ -51,6 +52,8 @@ class SampleEdition(NamedTuple):
     """How far the window skips ahead in a new lab, so that its graphs have something to show."""
     builds_on: str = ""
     """The edition that the changes apply to. Empty: the released sample, whose VMs then get new unique IDs."""
+    opening_second: int = 0
+    """The time of day at which the window begins a new lab."""
 
 
 def _with_dynamic_memory(record: ClusterRecord, _random: Random) -> ClusterRecord:
@@ -167,6 +170,11 @@ def _with_waves_of_demand(record: ClusterRecord, _random: Random) -> ClusterReco
     return replace(record, vms=tuple(in_waves(vm) if vm.name == "WEB01" else vm for vm in record.vms))
 
 
+def _with_office_hours(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let loads follow the lab's clock: people work by day, and batch jobs run at night."""
+    return replace(record, vms=tuple(replace(vm, load=by_the_clock(vm.load)) for vm in record.vms))
+
+
 EDITIONS = {
     "article-lab-2": SampleEdition("article-lab", (_at_rest,), has_title=True),
     "article-lab-3": SampleEdition("article-lab", (_at_rest, _with_memory_for_builds), warm_up_seconds=300),
@@ -193,6 +201,13 @@ EDITIONS = {
         warm_up_seconds=300,
         builds_on="medium-business-3",
     ),
+    "medium-business-5": SampleEdition(
+        "todays-business",
+        (_with_office_hours,),
+        warm_up_seconds=300,
+        builds_on="medium-business-4",
+        opening_second=MORNING_SECONDS,
+    ),
     "hyperconverged-2": SampleEdition("hyperconverged"),
     "r2-maximum-2": SampleEdition("r2-maximum"),
     "todays-maximum-2": SampleEdition("todays-maximum"),
@@ -213,6 +228,13 @@ def edition_with_title(name: str) -> str:
 def released_name(name: str) -> str:
     """Return the name under which a sample was first released."""
     return EDITIONS[name].released if name in EDITIONS else name
+
+
+def opening_second(name: str) -> int:
+    """Return the time of day at which the window begins a new lab of a sample."""
+    if name not in EDITIONS:
+        return 0
+    return EDITIONS[name].opening_second
 
 
 def warm_up_seconds(name: str) -> int:

@@ -410,7 +410,7 @@ class Application(QObject):
             self.window.services.ask_migration(self._wanted.migrating, TaskKind.LIVE_MIGRATION, None)
 
     def _begin_sample(self, sample: str, bridge: Bridge) -> None:
-        from hvgui.exchange.building.sample_editions import warm_up_seconds  # noqa: PLC0415  not before the first paint
+        from hvgui.exchange.building.sample_editions import opening_second, warm_up_seconds  # noqa: PLC0415  loaded late
         from hvgui.gui.shell.sample_copies import remember_copy  # noqa: PLC0415
         from hvgui.lab.running.session import Session  # noqa: PLC0415
 
@@ -418,7 +418,7 @@ class Application(QObject):
         remember_copy(sample, session.path)
         seconds = warm_up_seconds(sample)
         if seconds and isinstance(session, Session):
-            warm_up = partial(session.warm_up, nanoseconds(seconds))
+            warm_up = partial(session.warm_up, nanoseconds(opening_second(sample) + seconds))
             DeferredCall("warm up", bridge, warm_up, _AFTER_PAINT_MS).start()
 
     def _while_lab_is_open(self, steps: Iterator[None]) -> Iterator[None]:

@@ -157,6 +157,7 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | 
     """
     # The simulation, numpy and SQLite aren't needed before the first paint.
     from hvgui.exchange.building.sample_catalog import sample_title  # noqa: PLC0415
+    from hvgui.exchange.building.sample_editions import opening_second  # noqa: PLC0415
     from hvgui.lab.importing.samples import load_sample  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
@@ -187,7 +188,8 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | 
     if wanted.tried is not None:
         return Opened(Session.new(wanted.tried.record, name=wanted.title))
     loaded = load_sample(wanted.sample)
-    return Opened(Session.new(loaded.record, name=tr(sample_title(wanted.sample))), loaded.findings)
+    title = tr(sample_title(wanted.sample))
+    return Opened(Session.new(loaded.record, name=title, at_second=opening_second(wanted.sample)), loaded.findings)
 
 
 def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | TableFound:

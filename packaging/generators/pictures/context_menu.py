@@ -26,7 +26,7 @@ class ContextMenuScene(Scene):
         panes.reveal(Ref(Kind.SERVICES))
         bridge.session.set_speed(40.0)
         bridge.session.play()
-        self._wait(lambda: bridge.time_ns >= nanoseconds(_HISTORY_SECONDS))
+        self._wait(lambda: bridge.time_ns >= self._opened_ns + nanoseconds(_HISTORY_SECONDS))
         bridge.session.set_speed(1.0)
         table = panes.details.tables[VM_TABLE.id]
         table.setFocus()

@@ -50,7 +50,8 @@ class FourDialogsScene(Scene):
         add_disk.form["disk kind"].value = DiskKind.FIXED
         add_disk.form["disk size"].value = 200 * GIB
         self._record_job(add_disk, forecast_picture="add-disk")
-        self._skip_to(in_seconds(self._bridge.time_ns) + 60)  # so that the next graph shows only its own job
+        # The next graph is to show only its own job.
+        self._skip_to(in_seconds(self._bridge.time_ns - self._opened_ns) + 60)
 
         self._record_job(self._right_click("APP03", "file.import-vm"), work_picture="import")
         self._record_demand(self._right_click("WEB01", "vm.memory"))

@@ -32,11 +32,11 @@ class OverviewScene(Scene):
     def play(self) -> None:
         """Record the scene and write the file."""
         self._frames: list[tuple[float, QImage]] = []
-        panes, bridge = self.open_sample("medium-business-4")
+        panes, bridge = self.open_sample("medium-business-5")
         panes.reveal(Ref(Kind.CLUSTER))  # An earlier scene may have selected a node of this sample.
         bridge.session.set_speed(20.0)
         bridge.session.play()
-        self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have some history
+        self._wait(lambda: bridge.time_ns > self._opened_ns + 120_000_000_000)  # so that the graphs have some history
         bridge.session.set_speed(_SPEED)
         cards = panes.details.overview.cards
         vm = next(record.id for record in bridge.cluster.vms.values() if record.name == _VM)

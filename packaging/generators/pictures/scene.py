@@ -12,6 +12,7 @@ from PySide6.QtGui import QColor, QImage, QPainter
 from PySide6.QtWidgets import QApplication, QDialog, QMenu, QWidget
 
 from hvgui.cluster.values.units import nanoseconds
+from hvgui.exchange.building.sample_editions import opening_second
 from hvgui.exchange.building.samples import sample_title
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.application import Application
@@ -35,6 +36,7 @@ class Scene:
         self._app = app
         self._into = into
         self._folder = folder
+        self._opened_ns = 0
 
     def play(self) -> None:
         """Write the pictures."""
@@ -45,7 +47,8 @@ class Scene:
         lab = Path(tempfile.mkdtemp(dir=self._folder), f"{name}.hvlab")
         window = self._app.window
         before = self._app.bridge
-        Session.new(load_sample(name).record, path=lab, name=sample_title(name)).close()
+        Session.new(load_sample(name).record, path=lab, name=sample_title(name), at_second=opening_second(name)).close()
+        self._opened_ns = nanoseconds(opening_second(name))
         self._app.open_first(str(lab))
         window.show()
         self._wait(lambda: self._app.bridge not in (None, before))
@@ -63,10 +66,12 @@ class Scene:
         return next(dialog for dialog in window.findChildren(kind) if dialog.isVisible())
 
     def _skip_to(self, seconds: float) -> None:
+        """Skip to a moment, which is counted from the beginning of the lab."""
         bridge = self._app.bridge
         assert bridge is not None  # noqa: S101  a sample is open
-        bridge.session.skip_to(nanoseconds(seconds))
-        self._wait(lambda: bridge.time_ns >= nanoseconds(seconds))
+        moment_ns = self._opened_ns + nanoseconds(seconds)
+        bridge.session.skip_to(moment_ns)
+        self._wait(lambda: bridge.time_ns >= moment_ns)
 
     def _wait(self, is_ready: Callable[[], bool]) -> None:
         deadline = QDeadlineTimer(_PATIENCE_MS)

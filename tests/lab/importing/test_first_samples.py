@@ -51,6 +51,17 @@ def test_first_sample_has_a_full_node_and_an_empty_one() -> None:
     assert min(shares) < 1 / 3 < 2 / 3 < max(shares)
 
 
+def test_first_sample_works_by_day_and_runs_its_batch_jobs_at_night() -> None:
+    def peak_hours(name: str, prefix: str) -> set[float]:
+        loads = [vm.load for vm in sample(name).vms if vm.name.startswith(prefix)]
+        return {curve.peak_seconds / 3600 for load in loads for curve in (load.cpu, load.memory, load.disk_iops)}
+
+    newest = newest_edition("todays-business")
+    assert 13 <= min(peak_hours(newest, "RDS")) < max(peak_hours(newest, "RDS")) <= 15
+    assert 1 <= min(peak_hours(newest, "BATCH")) < max(peak_hours(newest, "BATCH")) <= 3
+    assert max(peak_hours("medium-business-4", "RDS")) <= 6, "a released edition keeps its results"
+
+
 def test_balance_proposes_moves_only_if_they_matter() -> None:
     nearly_even = Lab.sample("medium-business-2")
     nearly_even.run(minutes=5)

@@ -5,7 +5,7 @@ load varies over a day, and how many clients there are. A region's size is a sha
 the number of full rewrites per second, so that a kind scales with the size of a VM.
 
 The curves below count from nine in the morning, so a load that is highest at two in the afternoon peaks after 18,000
-seconds. Samples use them as they are, and so begin busy. All other VMs get them `by_the_clock`.
+seconds. Most samples use them as they are, and so begin busy. All other VMs get them `by_the_clock`.
 """
 
 from __future__ import annotations

@@ -50,6 +50,7 @@ def test_each_job_stays_in_view_and_the_migration_has_three_passes(newcomer: New
     page = " ".join(shipped_file("guide/1-get-started/1-first-five-minutes.md").read_text(encoding="utf-8").split())
     user.opens("welcome todays-business", "Medium business")
     user.skips_to_next(6)
+    assert user.bridge.time_ns // (3600 * NANOSECONDS) == 9, "the working day has begun"
 
     dialog, chart = _opens(user, "migrate")
     seconds = _watches(user, dialog, chart)
