@@ -24,7 +24,7 @@ from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, vbox, with_name
+from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, choices_of
 from hvgui.gui.widgets.page_list import RowList
@@ -36,6 +36,7 @@ if TYPE_CHECKING:
 _SIZE = QSize(1280, 680)
 _FORM_WIDTH = 300
 _AROUND_ROWS = 12
+_CHOOSER_MARGINS = (24, 14, 24, 0)
 _VM_CAPTION = "&Virtual machine"
 _NODE_CAPTION = "&Node"
 
@@ -45,6 +46,8 @@ class _ListedComparison(NamedTuple):
     line: str
     subject: str
     """The caption of the object that it's about. Empty for the whole cluster."""
+    has_form: bool = True
+    """False if all its controls fit in one row above the answer."""
 
 
 _ROWS = {
@@ -52,8 +55,8 @@ _ROWS = {
     "releases": _ListedComparison("history", "One failure on each release", _NODE_CAPTION),
     "patch-night": _ListedComparison("tool", "The real night and its forecast", ""),
     "csv": _ListedComparison(Kind.VOLUME.icon, "Downtime of a migration", _VM_CAPTION),
-    "slat": _ListedComparison("cpu", "Processor time and memory", _NODE_CAPTION),
-    "enlightenment": _ListedComparison("plug-connected", "Speed of disks and network", _VM_CAPTION),
+    "slat": _ListedComparison("cpu", "Processor time and memory", _NODE_CAPTION, has_form=False),
+    "enlightenment": _ListedComparison("plug-connected", "Speed of disks and network", _VM_CAPTION, has_form=False),
 }
 
 
@@ -89,8 +92,17 @@ class CompareWindow(FormDialog):
         self.rows.setFixedWidth(self.min_form_width)
         self.rows.setFixedHeight(sum(map(self.rows.sizeHintForRow, range(self.rows.count()))) + _AROUND_ROWS)
         header.setFixedWidth(self.min_form_width)
-        subject = hbox(self._caption, (self.subject, 1), margins=(24, 14, 24, 0), spacing=12)
-        header.setLayout(vbox(self.rows, subject, margins=0, spacing=0))
+        self._header = header
+        self._chooser = QWidget(header)
+        self._chooser_row = hbox(self._caption, (self.subject, 1), margins=_CHOOSER_MARGINS, spacing=12)
+        self._chooser.setLayout(self._chooser_row)
+        self._header_column = vbox(self.rows, self._chooser, margins=0, spacing=0)
+        header.setLayout(self._header_column)
+        self._controls = QWidget(self)
+        self._controls_row = hbox(spring(), margins=(0, 0, 0, 4), spacing=24)
+        self._controls.setLayout(self._controls_row)
+        self._controls.hide()
+        self._answer_column.insertWidget(0, self._controls)
         self.buttons.add(tr("&Refresh forecast"), "forecast again", self._build_page, left=True)
         self.rows.chosen.connect(self._on_page_chosen)
         self.subject.currentIndexChanged.connect(self._on_subject_chosen)
@@ -115,6 +127,25 @@ class CompareWindow(FormDialog):
         if page == self._shown:
             self._build_page()
         self.rows.choose(page)
+
+    def offer_list(self, *, is_offered: bool) -> None:
+        """Show or hide the list of comparisons. The left column goes with it, unless it has a form."""
+        self.rows.setVisible(is_offered)
+        self._arrange()
+
+    def _arrange(self) -> None:
+        """Put the chooser of the object above the form, or else into the row above the answer."""
+        has_form = _ROWS[self._shown].has_form
+        if has_form and self._chooser.parentWidget() is not self._header:
+            self._chooser_row.setContentsMargins(*_CHOOSER_MARGINS)
+            self._header_column.addWidget(self._chooser)
+        elif not has_form and self._chooser.parentWidget() is self._header:
+            self._chooser_row.setContentsMargins(0, 0, 0, 0)
+            self._controls_row.insertWidget(0, self._chooser)
+        self._chooser.setFixedWidth(self.min_form_width)
+        self._controls.setVisible(not has_form)
+        for part in (self._header, self.form_area):
+            part.setVisible(has_form or not self.rows.isHidden())
 
     def _on_page_chosen(self, page: str) -> None:
         self._shown = page
@@ -162,6 +193,11 @@ class CompareWindow(FormDialog):
         self.adopt(page, page.answer)
         yield
         self.show_page(page)
+        if isinstance(previous, ProcessorComparison):
+            previous.controls.setParent(previous)
+        if isinstance(page, ProcessorComparison):
+            self._controls_row.insertWidget(self._controls_row.count() - 1, page.controls)
+        self._arrange()
         previous.answer.deleteLater()
         previous.deleteLater()
 

@@ -11,7 +11,8 @@ from hvgui.cluster.results.tones import Tone
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.cards.card_style import CENTER, LEFT, CardStyle, box, current_style, faded, text_width, write
-from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
+from hvgui.gui.cards.dot_clock import DottedPicture
+from hvgui.gui.cards.painted_chart import PictureSpot
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.model.objects import Kind, node_ref, vm_ref
 from hvgui.gui.space.storage_paths import NodeReach, NodeRoute, StorageReach
@@ -34,7 +35,7 @@ _LINES_PER_NODE = 12
 """The width of a node's box with its gap, in heights of a line."""
 
 
-class StoragePathsPicture(PaintedChart):
+class StoragePathsPicture(DottedPicture):
     """The nodes are in a row above the storage. Redirected traffic takes an arc to the coordinator.
 
     If there are only a few VMs, each has a tile on its node, and one on the storage.
@@ -70,6 +71,10 @@ class StoragePathsPicture(PaintedChart):
             self.vms = vms
             self.updateGeometry()
             self.show_change()
+
+    @property
+    def has_dots(self) -> bool:
+        return any(node.bytes_per_second for node in self.reach.nodes)
 
     def move_dots(self) -> None:
         """Move the dots one step toward the storage."""

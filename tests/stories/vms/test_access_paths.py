@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import pytest
 from msgspec.structs import replace
+from PySide6.QtCore import QTimer
 from PySide6.QtGui import QAction
+from PySide6.QtWidgets import QCheckBox
 
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.cluster.values.ids import NetworkId
+from hvgui.gui.cards import dot_clock
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.requests.vms.lifecycle import TurnOffVm
@@ -50,6 +53,66 @@ def test_slat_saves_the_detour_through_the_hypervisor(qtbot, furnished):
         assert sum(part.share for part in parts) == pytest.approx(1.0)
     assert slow.bars[0].parts[1].share > 4 * fast.bars[0].parts[1].share
     assert page.answer.brief.figures_text.endswith("% host CPU saved, 1 MB memory saved")
+
+
+def _open_slat(qtbot, furnished):
+    app = furnished(small_record(profile=PROFILES["2012 R2"]))
+    _menu_entry(app, node_ref(0), "slat").trigger()
+    return app, _page(qtbot, app)
+
+
+def test_sentence_on_slat_has_the_figures_of_the_bars(qtbot, furnished):
+    busy_vms = tuple(replace(small_vm(number), vcpus=4) for number in range(4))
+    app = furnished(small_record(busy_vms, profile=PROFILES["2012 R2"]))
+    _menu_entry(app, node_ref(0), "slat").trigger()
+    page = _page(qtbot, app)
+    assert [way.bars[0].parts[0].text for way in page.picture.ways] == ["Guests 90 %", "Guests 98 %"]
+    assert page.answer.brief.outcome.endswith("get 98 % of its processor time instead of 90 %.")
+    assert page.answer.brief.figures_text.startswith("8 % host CPU saved")
+
+
+def test_dots_only_move_while_the_clock_runs_and_they_are_seen(qtbot, furnished, monkeypatch):
+    monkeypatch.setattr(dot_clock, "wants_less_motion", lambda: False)
+    app, page = _open_slat(qtbot, furnished)
+    timer = page.picture.findChild(QTimer, "move dots")
+    assert not timer.isActive()
+    still = page.picture.grab().toImage()
+    app.bridge.session.play()
+    qtbot.waitUntil(lambda: page.picture.grab().toImage() != still)
+
+    page.window().showMinimized()
+    qtbot.waitUntil(lambda: not timer.isActive())
+    page.window().showNormal()
+    qtbot.waitUntil(timer.isActive)
+    app.bridge.session.pause()
+    qtbot.waitUntil(lambda: not timer.isActive())
+
+    app.bridge.session.play()
+    qtbot.waitUntil(timer.isActive)
+    monkeypatch.setattr(dot_clock, "wants_less_motion", lambda: True)
+    qtbot.waitUntil(lambda: not timer.isActive())
+
+
+def test_controls_stand_in_one_row_above_the_answer_until_a_comparison_has_a_form(qtbot, furnished):
+    _, page = _open_slat(qtbot, furnished)
+    window = page.window()
+
+    def middle(widget):
+        return widget.mapTo(window, widget.rect().center())
+
+    qtbot.waitUntil(lambda: abs(middle(window.subject).y() - middle(page.busy).y()) <= 2)
+    assert middle(page.busy).y() < middle(page.answer.banner).y()
+    window.offer_list(is_offered=False)
+    qtbot.waitUntil(lambda: page.picture.width() > 0.9 * window.width())
+
+    window.offer_list(is_offered=True)
+    window.subject.setFocus()
+    window.subject.setCurrentIndex(1)
+    assert window.focusWidget() is window.subject
+    window.rows.choose("migration")
+    qtbot.waitUntil(lambda: window.subject.isVisible() and middle(window.subject).x() < window.rows.width())
+    assert window.page.isVisible()
+    assert [box for box in window.findChildren(QCheckBox, "busy guests") if box.isVisible()] == []
 
 
 def test_link_installs_the_drivers_and_the_mark_moves(qtbot, furnished):

@@ -72,13 +72,22 @@ def slat_answer(cluster: Cluster, node: Node, sides: SideBySide) -> AccessPathAn
 
 def _slat_gain(node: Node, sides: SideBySide) -> str:
     if sides.has.guest_share - sides.lacks.guest_share > _NOTABLE_SHARE:
-        gain = _percent(_factor(sides.has.guest_share, sides.lacks.guest_share) - 1.0)
-        return tr("The guests of {node} get {gain} more work done.", node=node.name, gain=gain)
+        # These are the bars' figures. The gain as a share of the guests' time would differ from the time saved.
+        return tr(
+            "The guests of {node} get {more} of its processor time instead of {less}.",
+            node=node.name,
+            more=_percent(_share_of_guests(sides.has)),
+            less=_percent(_share_of_guests(sides.lacks)),
+        )
     return tr("{node} does the same work in less processor time.", node=node.name)
 
 
+def _share_of_guests(side: SideFigures) -> float:
+    return side.host_share - side.overhead_share
+
+
 def _time_bars(node: Node, side: SideFigures) -> tuple[AccessPathBar, ...]:
-    guests = side.host_share - side.overhead_share
+    guests = _share_of_guests(side)
     idle = 1.0 - side.host_share
     parts = [
         BarSegment(tr("Guests {share}", share=_percent(guests)), guests, Ink.ACCENT),

@@ -5,23 +5,26 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QPainter, QPolygonF, QRegion
+from PySide6.QtGui import QPainter, QPen, QPolygonF, QRegion
 from PySide6.QtWidgets import QSizePolicy
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
-from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.cards.dot_clock import DottedPicture
+from hvgui.gui.features.vms.access_path_dots import DOT_RADIUS, place_dots
 from hvgui.gui.style.translate import tr
 
 _GAP = 12
 _PADDING = 14
 _MIN_WAY_LINES = 10
 _MAX_WAY_LINES = 20
-_STATION_WIDTH_SHARE = 0.21
+_STATION_WIDTH_SHARE = 0.15
 _STATION_HEIGHT_SHARE = 0.36
 _BAR_HEIGHT_SHARE = 0.17
 _SWATCH = 9
+_DOT_STEP = 0.08
+"""The share of the way to the next dot that a dot moves at a time."""
 _WRAPPED = int(Qt.AlignmentFlag.AlignHCenter) | int(Qt.TextFlag.TextWordWrap)
 
 
@@ -69,8 +72,8 @@ class AccessPath(NamedTuple):
         return " ".join(sentences)
 
 
-class AccessPathPicture(PaintedChart):
-    """A card for each access path. The one that is used now is marked."""
+class AccessPathPicture(DottedPicture):
+    """A card for each access path. The one that is used now is marked. Dots travel both, and queue at a detour."""
 
     takes_input = False
 
@@ -78,11 +81,21 @@ class AccessPathPicture(PaintedChart):
         super().__init__("two ways", tr("Two ways through the machine"))
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.ways: tuple[AccessPath, ...] = ()
+        self._dot_phase = 0.0
+        self._dots_area = QRegion()
 
     def show_ways(self, *ways: AccessPath) -> None:
         """Show the slow access path and the fast one, or nothing."""
         self.ways = ways
         self.show_change()
+
+    @property
+    def has_dots(self) -> bool:
+        return bool(self.ways)
+
+    def move_dots(self) -> None:
+        self._dot_phase = (self._dot_phase + _DOT_STEP) % 1.0
+        self.update(self._dots_area)
 
     def summary(self) -> str:
         return " ".join(way.spoken for way in self.ways)
@@ -91,6 +104,7 @@ class AccessPathPicture(PaintedChart):
         return QSize(0, 2 * _MIN_WAY_LINES * self.inks.line + _GAP)
 
     def paint(self, painter: QPainter, _visible: QRegion) -> None:
+        self._dots_area = QRegion()
         top = _GAP // 2
         height = min((self.height() - top - _GAP) // 2, _MAX_WAY_LINES * self.inks.line)
         for way in self.ways:
@@ -123,13 +137,30 @@ class AccessPathPicture(PaintedChart):
     def _paint_stations(self, painter: QPainter, stations: tuple[AccessPathStage, ...], row: QRectF) -> None:
         width = round(_STATION_WIDTH_SHARE * row.width())
         step = (row.width() - width) / (len(stations) - 1)
-        thickness = 3 if any(station.is_detour for station in stations) else 10
+        first_detour = next((station for station in stations if station.is_detour), None)
+        thickness = 10 if first_detour is None else 3
         for number, station in enumerate(stations):
             rect = QRectF(round(row.left() + number * step), row.top(), width, row.height())
             self._paint_station(painter, station, rect)
             if number < len(stations) - 1:
                 arrow = QRectF(rect.right() + 4, rect.center().y() - thickness / 2, step - width - 8, thickness)
                 self._paint_arrow(painter, arrow)
+                self._paint_dots(painter, arrow, has_queue=stations[number + 1] is first_detour)
+
+    def _paint_dots(self, painter: QPainter, arrow: QRectF, *, has_queue: bool) -> None:
+        inks = self.inks
+        amber = inks.tone(Rating.WARNING)
+        lane_width = arrow.width() - _head_size(arrow)
+        lane = QRectF(arrow.left(), arrow.center().y() - DOT_RADIUS, lane_width, 2 * DOT_RADIUS)
+        self._dots_area += lane.adjusted(-2, -2, 2, 2).toAlignedRect()
+        painter.setPen(QPen(inks.card, 1))
+        for dot in place_dots(lane.width() - 2 * DOT_RADIUS, self._dot_phase, has_queue=has_queue):
+            painter.setBrush(amber if dot.is_waiting else inks.accent)
+            center = QPointF(lane.left() + DOT_RADIUS + dot.offset, lane.center().y())
+            painter.drawEllipse(center, DOT_RADIUS, DOT_RADIUS)
+        if has_queue:
+            above = QRectF(lane.left(), lane.top() - inks.line - 2, lane.width(), inks.line)
+            write(painter, above, tr("waiting"), inks.small, amber, RIGHT)
 
     def _paint_station(self, painter: QPainter, station: AccessPathStage, rect: QRectF) -> None:
         inks = self.inks
@@ -147,9 +178,9 @@ class AccessPathPicture(PaintedChart):
         painter.drawText(inside.adjusted(0, inks.line + 2, 0, 0), _WRAPPED, station.work)
 
     def _paint_arrow(self, painter: QPainter, shaft: QRectF) -> None:
-        size = shaft.height() / 2 + 5
+        size = _head_size(shaft)
         tip = QPointF(shaft.right(), shaft.center().y())
-        box(painter, shaft.adjusted(0, 0, -size, 0), 0, faded(self.inks.accent, 0.6))
+        box(painter, shaft.adjusted(0, 0, -size, 0), 0, faded(self.inks.accent, 0.4))
         painter.drawPolygon(QPolygonF([tip, tip - QPointF(size, size), tip - QPointF(size, -size)]))
 
     def _paint_bar(self, painter: QPainter, bar: AccessPathBar, track: QRectF) -> None:
@@ -175,3 +206,7 @@ class AccessPathPicture(PaintedChart):
             box(painter, swatch, 2, color)
             caption.setRight(swatch.left() - _GAP)
         write(painter, caption, bar.caption, inks.body, inks.muted, LEFT)
+
+
+def _head_size(shaft: QRectF) -> float:
+    return shaft.height() / 2 + 5

@@ -5,21 +5,24 @@ from __future__ import annotations
 from concurrent.futures import Future
 
 from msgspec.structs import replace
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import SideBySide, SideQuestion
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
+from hvgui.gui.cards.dot_clock import DotClock
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.access_path_answers import drivers_answer, has_drivers, slat_answer
 from hvgui.gui.features.vms.access_path_picture import AccessPathPicture
 from hvgui.gui.model.labels.processors import is_count_known, why_one_kind_of_devices
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.controls import Label, hbox
 from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import check_box
 from hvgui.gui.widgets.question import RequestQuestion
@@ -38,8 +41,12 @@ class ProcessorComparison(AnswerPage):
         caption = "All VMs at &full processor load" if question.vm is None else "Disks and network at &full load"
         self.busy = check_box("busy guests", tr(caption), question.is_busy)
         self.picture = AccessPathPicture()
-        rows = (self.busy, Explanation(tr("These effects are estimates.")))
-        super().__init__("", "processor comparison", rows, self.picture)
+        super().__init__("", "processor comparison", picture=self.picture)
+        self._dot_clock = DotClock(self.picture, self._bridge)
+        self.controls = QWidget(self)
+        """Takes the place of a form. The window puts it into the row above the answer."""
+        note = Label(tr("These effects are estimates."), self.controls, tone=Ink.MUTED)
+        self.controls.setLayout(hbox(self.busy, note, margins=0, spacing=24))
         self._sides: SideBySide | None = None
         self._asked_about: object = None
         self.query = LiveQuery("side by side", self._bridge, self, self._ask)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QPoint, Signal
-from PySide6.QtGui import QHideEvent, QShowEvent
+from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.records.sources import Input
@@ -14,6 +14,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_percent
+from hvgui.gui.cards.dot_clock import DotClock
 from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.storage.volume.busy_list import BusyList
 from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
@@ -23,12 +24,10 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.storage_paths import lun_reach, volume_reach
 from hvgui.gui.space.storage_paths_picture import StoragePathsPicture
 from hvgui.gui.space.stored_vms import find_stored_vms
-from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.stored_files import storage_place_at
@@ -36,7 +35,6 @@ from hvgui.gui.widgets.controls import Label, Part, WrappedLabel, hbox, spring, 
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 _GAP = 10
-_DOT_MS = 50
 _MIN_GRAPHS_SIZE = (170, 220)
 
 
@@ -59,7 +57,7 @@ class VolumeTab(QScrollArea):
         self._place = StoragePlace()
         self._meter = TrafficMeter(self._place, LunId(0))
         self._lay_out()
-        self._dots = timer("move dots", self, self.reach_picture.move_dots, _DOT_MS, repeats=True)
+        self._dot_clock = DotClock(self.reach_picture, cluster_view.bridge)
         for picture in (self.space_bar, self.reach_picture, self.busy_list):
             picture.setMouseTracking(True)
             picture.opened.connect(self.opened)
@@ -67,7 +65,6 @@ class VolumeTab(QScrollArea):
             picture.item_left.connect(self._choose_volume_again)
         cluster_view.refreshed.connect(self.refresh)
         cluster_view.measured.connect(self.refresh)
-        cluster_view.bridge.pace_changed.connect(self._animate)
         history_of(cluster_view.bridge).past_came.connect(self.refresh)
 
     def _lay_out(self) -> None:
@@ -113,10 +110,6 @@ class VolumeTab(QScrollArea):
         super().showEvent(event)
         self.refresh()
 
-    def hideEvent(self, event: QHideEvent) -> None:
-        super().hideEvent(event)
-        self._dots.stop()
-
     def refresh(self, *_: object) -> None:
         """Show the cluster as it is now."""
         cluster = self._view.cluster
@@ -138,7 +131,6 @@ class VolumeTab(QScrollArea):
         self._show_busy_vms(traffic)
         if not self.reach_picture.is_enlarged:
             self.graphs.show_storage(volume, lun.id, traffic)
-        self._animate()
 
     def _show_space(self) -> None:
         self.space_bar.show_place(self._view.cluster, self._place)
@@ -176,14 +168,6 @@ class VolumeTab(QScrollArea):
         self.busy_list.show_rows(traffic.rows, when_empty, is_latency_assumed=is_latency_assumed(self._view.cluster))
         self._unmeasured.setText(counted(count, "{count} VM wasn't measured", "{count} VMs weren't measured"))
         self._unmeasured.setVisible(bool(count and traffic.rows))
-
-    def _animate(self, *_: object) -> None:
-        has_traffic = any(node.bytes_per_second for node in self.reach_picture.reach.nodes)
-        is_moving = has_traffic and self._view.bridge.pace.playing and is_seen(self)
-        if not is_moving or wants_less_motion():
-            self._dots.stop()
-        elif not self._dots.isActive():
-            self._dots.start()
 
     def _open_menu(self, position: QPoint, ref: Ref) -> None:
         self.chosen.emit((ref,))
