@@ -6,18 +6,21 @@ from PySide6.QtCore import QLineF, QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QPainter, QPen, QPolygonF
 
 from hvgui.gui.cards.card_style import CENTER, FIRST_CATEGORY, LEFT, RIGHT, CardStyle, box, text_width, write
+from hvgui.gui.graphs.colors import line_color
 from hvgui.gui.space.stored_vms import StoredVm
 from hvgui.gui.style.translate import tr
 
 _PADDING = 6
 _ARROW_HEAD = 8
+_SHADES = tuple(FIRST_CATEGORY + category for category in (0, 6, 5))
+"""Blue, violet and cyan, for each row. Amber or green would look like a rating."""
 
 
 def _tile_colors(inks: CardStyle, vm: StoredVm, row: int) -> tuple[QColor, QColor]:
     """Return the ground and the text color, by which a VM's files can be matched with its tile."""
     if not vm.is_running and vm.move is None:
         return inks.page, inks.muted
-    return inks.shades[FIRST_CATEGORY + row], inks.on_shades[FIRST_CATEGORY + row]
+    return inks.shades[_SHADES[row]], inks.on_shades[_SHADES[row]]
 
 
 def paint_vm_tile(painter: QPainter, inks: CardStyle, rect: QRectF, vm: StoredVm, row: int) -> None:
@@ -29,6 +32,11 @@ def paint_vm_tile(painter: QPainter, inks: CardStyle, rect: QRectF, vm: StoredVm
         write(painter, inside, vm.name, inks.small_bold, ink, CENTER)
         return
     write(painter, inside, vm.name, inks.small_bold, ink, LEFT)
+    if vm.blackout_color is not None:
+        badge = rect.adjusted(0, 2, -2, -2)
+        badge.setLeft(inside.right() - text_width(inks.small, vm.note) - _PADDING + 2)
+        box(painter, badge, 3, line_color(vm.blackout_color))
+        ink = inks.on_accent
     write(painter, inside, vm.note, inks.small, ink, RIGHT)
 
 

@@ -13,18 +13,23 @@ from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
+from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.measurements.metric_history import StoredMetrics
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
+    from hvgui.gui.measurements.ring_buffers import Series
     from hvgui.gui.model.bridge import Bridge
 
 MAX_DRAWN_VMS = 3
 """Each takes a row in the boxes of all nodes. More of them are only listed."""
 _RECENT_NS = 600 * NANOSECONDS
-_SERVED_SHARE = 0.99
-"""A guest that gets this share of its disk operations in every second doesn't wait for them."""
+_SERVED_SHARE = 0.95
+"""A guest that gets this share of its disk operations in every second doesn't wait for them.
+
+A migration over the network of iSCSI can cost it 2 or 3 % for a second.
+"""
 _MOVES = tuple(kind for kind in TaskKind if kind.is_migration)
 
 
@@ -40,6 +45,8 @@ class StoredVm(NamedTuple):
     """The source and the target of its move, if that is the one that is shown."""
     is_undisturbed: bool = False
     """Whether the VM's disks were seen to work at full speed throughout the move of another VM."""
+    blackout_color: ColorRole | None = None
+    """Set if the note is a blackout. As in Compare, it tells whether a LUN had to be handed over."""
 
 
 class StoredVms(NamedTuple):
@@ -55,7 +62,7 @@ def find_stored_vms(bridge: Bridge, cluster: Cluster, place: StoragePlace) -> St
     if len(vm_ids) > MAX_DRAWN_VMS:
         return StoredVms()
     move = _latest_move(bridge, cluster, vm_ids)
-    vms = tuple(_describe_vm(bridge, cluster, vm_id, move) for vm_id in vm_ids)
+    vms = tuple(_describe_vm(bridge, cluster, place, vm_id, move) for vm_id in vm_ids)
     if move is None:
         return StoredVms(vms)
     return StoredVms(vms, _word_move(cluster, place, move, vms))
@@ -78,7 +85,7 @@ def _latest_move(bridge: Bridge, cluster: Cluster, vm_ids: Sequence[VmId]) -> Ta
     return max(moves, key=lambda task: (task.state is TaskState.RUNNING, task.id), default=None)
 
 
-def _describe_vm(bridge: Bridge, cluster: Cluster, vm_id: VmId, move: Task | None) -> StoredVm:
+def _describe_vm(bridge: Bridge, cluster: Cluster, place: StoragePlace, vm_id: VmId, move: Task | None) -> StoredVm:
     vm = cluster.vms[vm_id]
     stored = StoredVm(vm_id, vm_label(cluster, vm), vm.owner, label(vm.state), vm.is_running)
     if move is None:
@@ -88,7 +95,9 @@ def _describe_vm(bridge: Bridge, cluster: Cluster, vm_id: VmId, move: Task | Non
         if move.state is TaskState.RUNNING:
             return stored._replace(note=tr("moving"))
         if vm.is_running and move.result is not None and move.kind is TaskKind.LIVE_MIGRATION:
-            return stored._replace(note=tr("{time} blackout", time=format_seconds(move.result.blackout_seconds)))
+            note = tr("{time} blackout", time=format_seconds(move.result.blackout_seconds))
+            color = ColorRole.SECOND if place.volume is None else ColorRole.MAIN
+            return stored._replace(note=note, blackout_color=color)
     elif vm.is_running and _was_undisturbed(bridge, vm_id, move):
         return stored._replace(note=tr("no blackout"), is_undisturbed=True)
     return stored
@@ -103,8 +112,13 @@ def _was_undisturbed(bridge: Bridge, vm_id: VmId, move: Task) -> bool:
         return False
     times, served, wanted = history_of(bridge).seen(StoredMetrics.VM_DISKS, vm_id, in_seconds(move.asked_ns))
     during = (times >= in_seconds(move.asked_ns)) & (times <= in_seconds(move.ended_ns) + 1.0)
-    is_served = (wanted[during] > 0.0) & (served[during] >= _SERVED_SHARE * wanted[during])
-    return bool(during.any() and is_served.all())
+    return was_served_throughout(served[during], wanted[during])
+
+
+def was_served_throughout(served_iops: Series, wanted_iops: Series) -> bool:
+    """Return whether there are samples, and a guest has used its disks without waiting in each of them."""
+    is_served = (wanted_iops > 0.0) & (served_iops >= _SERVED_SHARE * wanted_iops)
+    return bool(len(is_served) and is_served.all())
 
 
 def _word_move(cluster: Cluster, place: StoragePlace, move: Task, vms: Sequence[StoredVm]) -> str:

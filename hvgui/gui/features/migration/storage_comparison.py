@@ -72,8 +72,8 @@ class StorageComparison(AnswerPage):
             time=format_seconds(cluster.profile.timings.lun_move_seconds),
         )
         self.add_rows((WrappedLabel(basis, self, tone=Ink.MUTED, name="handover basis"),))
-        self._owner = cluster.nodes[cluster.vms[vm].owner].name
-        self._node_names = others
+        self._owner = cluster.vms[vm].owner
+        self._node_names = {node.id: node.name for node in cluster.nodes.values()}
         self.with_csv = StoragePathsPicture(self)
         self.without_csv = StoragePathsPicture(self)
         left = _titled(tr("With CSV"), self.with_csv)
@@ -99,7 +99,7 @@ class StorageComparison(AnswerPage):
         self.answer.show_sentence(tr("Calculating the forecasts..."))
         self.query.cancel()
         if target is not None:
-            self._show_reach(self._node_names[target])
+            self._show_reach(target)
             self.query.ask_once(partial(self._send, target))
 
     def _send(self, target: NodeId) -> Future[Forecast]:
@@ -107,13 +107,17 @@ class StorageComparison(AnswerPage):
         request = request_for(MigrationChoices(kind, (self._vm,), queue=True), self._vm, target)
         return self._bridge.session.forecast(request, variant)
 
-    def _show_reach(self, target: str) -> None:
+    def _show_reach(self, target: NodeId) -> None:
         """Draw why the forecasts differ: the target already reaches a shared volume, and has to wait for a LUN."""
-        both = (NodeReach(self._owner, NodeRoute.DIRECT), NodeReach(target, NodeRoute.DIRECT))
+        # The nodes stand in the same order as on the page of a volume.
+        names = {node: name for node, name in self._node_names.items() if node in (self._owner, target)}
+        both = tuple(NodeReach(name, NodeRoute.DIRECT) for name in names.values())
         self.with_csv.show_reach(StorageReach(tr("Cluster Shared Volume"), both))
-        only_owner = (
-            NodeReach(self._owner, NodeRoute.DIRECT, role=tr("Owner")),
-            NodeReach(target, NodeRoute.NOT_OWNER),
+        only_owner = tuple(
+            NodeReach(name, NodeRoute.DIRECT, role=tr("Owner"))
+            if node == self._owner
+            else NodeReach(name, NodeRoute.NOT_OWNER)
+            for node, name in names.items()
         )
         self.without_csv.show_reach(StorageReach(tr("Dedicated LUN"), only_owner))
 
