@@ -55,7 +55,8 @@ class ExportDialog(RequestDialog):
         picture = QWidget()
         self.route = RoutePicture(tr("The way of the files"), picture)
         self.files = ExportedFilesPanel(picture)
-        self._size_note = WrappedLabel(parent=picture, tone=Ink.MUTED, name="export size note")
+        note = tr("The files take little space on this computer, because a lab's disks hold no real data.")
+        self._size_note = WrappedLabel(note, picture, tone=Ink.MUTED, name="export size note")
         picture.setLayout(vbox(self.route, self.files, self._size_note, margins=0, spacing=8))
         super().__init__(job, form, picture, self._draw_export, _FORM_WIDTH)
         self._export = job
@@ -76,16 +77,8 @@ class ExportDialog(RequestDialog):
         # Hyper-V names the files of a real export itself.
         has_own_files = job.phase is JobPhase.DONE and job.backend.is_simulated
         self.files.show_exports(job.plan.plans if has_own_files else ())
-        note = "The files take only {size} on this computer, because a lab's disks hold no real data."
-        self._size_note.setText(tr(note, size=job.written_text(job.plan.needed_bytes)))
         # Until the job is sent, the form explains that.
-        self._size_note.setVisible(has_own_files and self._has_sparse_files)
-
-    @property
-    def _has_sparse_files(self) -> bool:
-        """Whether the exported files take less space than their size."""
-        draft = self._export.plan
-        return draft.real_bytes is None and draft.needed_bytes < sum(plan.shown_bytes for plan in draft.plans)
+        self._size_note.setVisible(has_own_files and job.has_sparse_files)
 
     def _draw_route(self) -> None:
         job = self._export
@@ -96,7 +89,7 @@ class ExportDialog(RequestDialog):
         if plans:
             content = job.content_text(plans)
             written = job.written_text(job.plan.needed_bytes)
-            if self._has_sparse_files:
+            if job.has_sparse_files:
                 written = content
             elif job.plan.real_bytes is None:
                 written = tr("About {size} on disk", size=written)

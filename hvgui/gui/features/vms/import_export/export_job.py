@@ -232,11 +232,22 @@ class ExportJob(RequestJob):
             yield time_left(self._seconds_left)
         if self.phase is JobPhase.DONE:
             yield whole_time(self._spent_seconds)
-            yield Figure(self.written_text(plan.needed_bytes), tr("written"))
-        else:
-            yield Figure(self.written_text(round((1.0 - self.done_share) * plan.needed_bytes)), tr("to write"))
+        # The route has the size of sparse files. Only the form explains why they need less than that.
+        if self.phase is JobPhase.DRAFTING or not self.has_sparse_files:
+            yield self._size_figure()
         if plan.free_bytes is not None:
             yield Figure(self.written_text(max(0, plan.free_bytes - plan.needed_bytes)), tr("space left"))
+
+    def _size_figure(self) -> Figure:
+        if self.phase is JobPhase.DONE:
+            return Figure(self.written_text(self.plan.needed_bytes), tr("written"))
+        return Figure(self.written_text(round((1.0 - self.done_share) * self.plan.needed_bytes)), tr("to write"))
+
+    @property
+    def has_sparse_files(self) -> bool:
+        """Whether the exported files take less space than their size."""
+        draft = self.plan
+        return draft.real_bytes is None and draft.needed_bytes < sum(plan.shown_bytes for plan in draft.plans)
 
     def _each_vm(self) -> Detail:
         """Of very many, those with trouble are listed."""
