@@ -37,7 +37,7 @@ class Figures:
     """Processor, memory, network and storage use of nodes and VMs, every ten seconds (less often in long runs).
 
     >>> from hvgui import Lab
-    >>> lab = Lab.sample("article-lab-3")
+    >>> lab = Lab.sample("article-lab-4")
     >>> lab.run(minutes=2)
     >>> lab.figures.node("NODE1")["cpu_share"].shape == lab.figures.times_seconds.shape
     True

@@ -67,7 +67,7 @@ class GuideScene(Scene):
         self._wait(lambda: bool(window.opening_page.first.cards[3].nodes))
         self._settle(200)
         self._take("welcome", window)
-        panes, bridge = self.open_sample("article-lab-3")
+        panes, bridge = self.open_sample("article-lab-4")
         session = bridge.session
         session.set_speed(60.0)
         session.play()
@@ -105,7 +105,7 @@ class GuideScene(Scene):
     def _take_memory(self) -> None:
         """Show a guest of the test lab whose demand rises and falls, and that is about to get a larger buffer."""
         window = self._app.window
-        panes, bridge = self.open_sample("article-lab-3")
+        panes, bridge = self.open_sample("article-lab-4")
         vm = next(vm for vm in bridge.cluster.vms.values() if vm.name == "APP01")
         panes.reveal(vm_ref(vm.id))
         self._settle(300)

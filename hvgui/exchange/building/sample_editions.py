@@ -152,6 +152,15 @@ def _with_memory_for_builds(record: ClusterRecord, _random: Random) -> ClusterRe
     return replace(record, nodes=tuple(replace(node, memory_bytes=10 * GIB) for node in record.nodes))
 
 
+def _with_fuller_test_disk(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let a copy of TEST01 take more than a minute, which is long enough to warn that other VMs are slow."""
+
+    def fuller(vm: VirtualMachine) -> VirtualMachine:
+        return replace(vm, disks=tuple(replace(disk, file_bytes=8 * GIB) for disk in vm.disks))
+
+    return replace(record, vms=tuple(fuller(vm) if vm.name == "TEST01" else vm for vm in record.vms))
+
+
 def _with_video_encoder(record: ClusterRecord, _random: Random) -> ClusterRecord:
     """Let FILE01 encode the video that it streams. That changes enough memory for a migration in several passes."""
 
@@ -178,6 +187,9 @@ def _with_office_hours(record: ClusterRecord, _random: Random) -> ClusterRecord:
 EDITIONS = {
     "article-lab-2": SampleEdition("article-lab", (_at_rest,), has_title=True),
     "article-lab-3": SampleEdition("article-lab", (_at_rest, _with_memory_for_builds), warm_up_seconds=300),
+    "article-lab-4": SampleEdition(
+        "article-lab", (_with_fuller_test_disk,), warm_up_seconds=300, builds_on="article-lab-3"
+    ),
     "small-business-2": SampleEdition("small-business"),
     "medium-business": SampleEdition("todays-business", (_with_dynamic_memory,)),
     "medium-business-2": SampleEdition("todays-business", (_with_dynamic_memory, _able_to_lose_a_site, _with_history)),

@@ -7,6 +7,7 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.exchange.building.sample_editions import newest_edition
@@ -43,6 +44,12 @@ def test_verdict_of_the_tour_s_lab_stays_good_while_nobody_touches_it() -> None:
     for _ in range(20):
         assert Rating(lab.assess().rating) is Rating.GOOD
         lab.run(seconds=30)
+
+
+def test_only_the_newest_test_lab_has_more_to_copy() -> None:
+    for name, size_gib in (("article-lab-3", 4), (newest_edition("article-lab"), 8)):
+        assert [vm.disks[0].file_bytes / GIB for vm in sample(name).vms if vm.name == "TEST01"] == [size_gib]
+        assert inconsistencies(sample(name)) == ()
 
 
 def test_first_sample_has_a_full_node_and_an_empty_one() -> None:

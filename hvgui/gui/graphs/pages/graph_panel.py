@@ -80,9 +80,14 @@ class GraphPanel(PageBackground):
         """Add a chart after the others."""
         chart = Chart(style, self.charts.panel, min_plot_height=PAGE_PLOT_HEIGHT)
         self.charts.add(chart)
-        if style.title == self._shared_choices.large_chart_title:
-            self.charts.choose(chart)
+        self.follow_large_chart()
         return chart
+
+    def follow_large_chart(self) -> None:
+        """Show the chart large that was last chosen on any panel, if this one has it."""
+        for chart in self.charts.cards:
+            if chart.style_of_chart.title == self._shared_choices.large_chart_title:
+                self.charts.choose(chart)
 
     def _remember_chart(self, title: str) -> None:
         self._shared_choices.large_chart_title = title

@@ -13,7 +13,6 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.tour import notes, prerequisites
 from hvgui.gui.shell.tour.prerequisites import Need
 from hvgui.gui.shell.tour.steps import Chapter, Exhibit, Subject, TourStep, TourWindow
-from hvgui.requests.vms.snapshots import TakeSnapshot
 
 
 def _vm(name: str) -> Subject:
@@ -45,10 +44,6 @@ def _newest_volume(cluster: Cluster) -> Ref:
     if not cluster.volumes:
         return Ref(Kind.STORAGE)
     return Ref(Kind.VOLUME, max(cluster.volumes))
-
-
-def _named_snapshot(cluster: Cluster) -> TakeSnapshot:
-    return TakeSnapshot(prerequisites.vm_named(cluster, "WEB01").id, "Before the update")
 
 
 def _running(name: str) -> tuple[Need, ...]:
@@ -204,7 +199,7 @@ _DYNAMIC_MEMORY = Chapter(
 )
 
 _IMPORT = Exhibit(_vm("TEST01"), TourWindow.IMPORT, needs=(prerequisites.nodes_up,))
-_REVERT = Exhibit(_WEB01, "vm.revert", needs=_running("WEB01"), past_seconds=600)
+_READY_TO_IMPORT = (prerequisites.free_lun, prerequisites.running("TEST01"))
 _FILES = Chapter(
     "Import with a new ID",
     "A VM is a set of files. A copy of them with a new ID is another VM.",
@@ -216,45 +211,56 @@ _FILES = Chapter(
             sends_job=True,
         ),
         TourStep(
-            "Import it as a copy",
-            "The copy gets its own identity, so you needn't generalize the original. hvgui warns, because copying "
-            "fills the SAN that other VMs use too.",
+            "Plan a copy",
+            "hvgui warns that other VMs may be slow. Their disks are on the same SAN, and the copy takes all of its "
+            "speed.",
             _IMPORT,
-            does=(prerequisites.free_lun, prerequisites.running("TEST01")),
+            does=_READY_TO_IMPORT,
+        ),
+        TourStep(
+            "Import the copy",
+            "The copy gets its own identity, so you needn't generalize the original. Both can run side by side.",
+            _IMPORT,
+            does=_READY_TO_IMPORT,
             sends_job=True,
-            speed=5.0,
+            speed=8.0,
             is_telling=True,
-        ),
-        TourStep(
-            "Take a snapshot of WEB01",
-            "A snapshot freezes a VM's files. Later changes go to a differencing disk.",
-            Exhibit(_WEB01, "vm.snapshot", needs=_running("WEB01"), proposal=_named_snapshot, view="checkpoints"),
-            sends_job=True,
-            speed=2.0,
-        ),
-        TourStep(
-            "Revert to the snapshot", "Reverting discards the changes since then.", _REVERT, sends_job=True, speed=5.0
         ),
     ),
 )
 
-_TWO_WAYS = Exhibit(_vm("LINUX01"), "cluster.compare#enlightenment", needs=_running("LINUX01"))
+_LINUX_DISKS = Exhibit(
+    _vm("LINUX01"), tab="graphs", is_wide=True, needs=_running("LINUX01"), large_graph="Disks", span_seconds=600
+)
 _LINUX = Chapter(
     "Enlightened Linux",
     "With drivers for VMBus, a guest avoids the slow detour through emulated devices.",
     (
         TourStep(
+            "Give LINUX01 more load",
+            "The lab gets a faster SAN, and LINUX01 asks for 4,500 IOPS. Its emulated disk carries only a third.",
+            replace(_LINUX_DISKS, past_seconds=600),
+            does=(prerequisites.fast_san,),
+            request=prerequisites.more_disk_load,
+            lasts_seconds=150,
+            speed=30.0,
+            note=notes.linux_devices,
+        ),
+        TourStep(
             "Compare both ways",
             "Without drivers, the host has to imitate a disk controller and a network adapter.",
-            _TWO_WAYS,
+            Exhibit(_vm("LINUX01"), "cluster.compare#enlightenment", needs=_running("LINUX01")),
             note=notes.linux_devices,
         ),
         TourStep(
             "Install the drivers",
-            "Microsoft released the drivers for Linux in July 2009, under GPLv2. After a restart, the kernel is "
-            "enlightened.",
-            _TWO_WAYS,
+            "Microsoft released them in July 2009, under GPLv2. After a restart, the kernel is enlightened, and gets "
+            "all that it asks for.",
+            _LINUX_DISKS,
             does=(prerequisites.linux_drivers,),
+            request=prerequisites.linux_restart,
+            lasts_seconds=150,
+            speed=30.0,
             note=notes.linux_devices,
             is_telling=True,
         ),
@@ -425,7 +431,7 @@ _SHARED_VOLUMES = Chapter(
         TourStep(
             "Add a shared volume",
             "Cluster Shared Volumes get their own container in the tree. Each is a folder of the system drive, so the "
-            "26 drive letters are no limit.",
+            "26 drive letters are no limit. The coordinator manages the folders, but all nodes write directly.",
             replace(_VOLUME, is_wide=False, past_seconds=60),
             does=(prerequisites.has_shared_volume,),
         ),

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.tour.stage import TourStage
@@ -35,6 +36,10 @@ class StepPlayback(QObject):
         self._speed_before: float | None = None
         self._follow_soon = DeferredCall("follow the tour's job", self, self._follow_job)
         self._connections = [bridge.tasks_ended.connect(self._note_tasks)]
+        self._until_ns: int | None = None
+        if step.lasts_seconds:
+            self._until_ns = bridge.time_ns + nanoseconds(step.lasts_seconds)
+            self._connections.append(bridge.frame_arrived.connect(self._note_time))
 
     def begin(self) -> None:
         """Send what the step sends, as soon as that is possible."""
@@ -79,7 +84,7 @@ class StepPlayback(QObject):
         job = self._stage.job
         if self.step.sends_job and job is not None:
             return job.phase.is_active
-        return self._awaited_task is not None
+        return self._awaited_task is not None or self._until_ns is not None
 
     def _on_job_changed(self, *_: object) -> None:
         self._follow_soon.start()
@@ -113,6 +118,12 @@ class StepPlayback(QObject):
     def _note_tasks(self, ended: tuple[Task, ...]) -> None:
         if any(task.kind is self._awaited_task for task in ended):
             self._awaited_task = None
+            self._restore_speed()
+            self.changed.emit()
+
+    def _note_time(self, _frame: object) -> None:
+        if self._until_ns is not None and self._bridge.time_ns >= self._until_ns:
+            self._until_ns = None
             self._restore_speed()
             self.changed.emit()
 

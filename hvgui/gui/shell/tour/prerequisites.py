@@ -37,6 +37,7 @@ from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.membership import StartClusterService
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.servers import ReplaceProcessors
+from hvgui.requests.storage.correct_speed_and_space import CorrectSanSpeed
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.shared_volumes import AddSharedVolume, CreateLun, EnableSharedVolumes
 from hvgui.requests.vms.create_and_delete import NewVm
@@ -47,6 +48,9 @@ from hvgui.requests.vms.settings import InstallIntegrationServices
 
 _NEW_LUN_BYTES = 300 * GIB
 _BUSY_SHARE = 0.9
+_BUSY_IOPS = 4_500.0
+_FAST_SAN_IOPS = 8_000.0
+"""Enough for a busy LINUX01 beside all other VMs. The sample's SAN is hardly faster than emulated devices."""
 _SMALL_MEMORY_BYTES = 512 * MIB
 _SMALL_DISK_BYTES = 40 * GIB
 _INSTALLED_BYTES = 30 * GIB
@@ -266,6 +270,15 @@ def free_lun(cluster: Cluster) -> Obstacle | None:
     return Obstacle(tr("Every LUN is in use."), Remedy(Action.CREATE_LUN), (request,))
 
 
+def fast_san(cluster: Cluster) -> Obstacle | None:
+    """Need a SAN that doesn't limit the disk operations of a busy guest."""
+    san = next(iter(cluster.sans.values()))
+    if san.iops >= _FAST_SAN_IOPS:
+        return None
+    request = CorrectSanSpeed(san.id, san.bytes_per_second, _FAST_SAN_IOPS)
+    return Obstacle(tr("{san} is too slow for this.", san=san.name), Remedy(Action.SPEED_UP_SAN), (request,))
+
+
 # Virtual machines
 
 
@@ -466,13 +479,24 @@ def uses_newer_instructions(cluster: Cluster) -> Obstacle | None:
     return _as_part_of(sentence, Remedy(Action.RESTART_ON_NEWER_NODE), step)
 
 
-def linux_drivers(cluster: Cluster) -> Obstacle | None:
-    """Need the integration services of LINUX01 in use, which takes a restart."""
+def more_disk_load(cluster: Cluster) -> SetLoad:
+    """Return the request that lets LINUX01 ask for three times what emulated disks can do."""
     vm = vm_named(cluster, "LINUX01")
-    if vm.guest.integration_components or not vm.is_running or _busy(vm):
+    return SetLoad(vm.id, replace(vm.load, disk_iops=LoadCurve(level=_BUSY_IOPS, noise=0.05)))
+
+
+def linux_drivers(cluster: Cluster) -> Obstacle | None:
+    """Need the integration services installed in LINUX01. They are only used after a restart."""
+    vm = vm_named(cluster, "LINUX01")
+    if vm.guest.integration_components or vm.guest.components_at_restart or not vm.is_running or _busy(vm):
         return _start(vm)
-    request = ResetVm(vm.id) if vm.guest.components_at_restart else InstallIntegrationServices(vm.id)
+    request = InstallIntegrationServices(vm.id)
     return Obstacle(tr("LINUX01 uses emulated devices."), Remedy(Action.INSTALL_DRIVERS), (request,))
+
+
+def linux_restart(cluster: Cluster) -> ResetVm:
+    """Return the restart of LINUX01. It's a reset, because Hyper-V can't shut down a guest without drivers."""
+    return ResetVm(vm_named(cluster, "LINUX01").id)
 
 
 # The disks of FS01

@@ -23,6 +23,7 @@ class Action(Enum):
     CHANGE_BALANCING = "Change them"
     ENABLE_VOLUMES = "Enable them"
     ADD_LUN = "Add a LUN"
+    SPEED_UP_SAN = "Make it faster"
     CREATE_LUN = "Create another LUN"
     START_VM = "Start {subject}"
     TURN_OFF_VM = "Turn off {subject}"

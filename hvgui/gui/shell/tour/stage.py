@@ -28,7 +28,6 @@ from hvgui.gui.widgets.controls import discard
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
     from hvgui.gui.shell.compare_window import CompareWindow
-    from hvgui.requests.core.request import Request
 
 _MAX_DIALOG_SIZE = QSize(1900, 1200)
 """Beyond this, a form and its answer would be too far apart to be seen together."""
@@ -119,6 +118,8 @@ class TourStage:
             return ""
         subject = exhibit.subject(self._context.cluster)
         self.propose_span(exhibit.span_seconds)
+        if exhibit.large_graph:
+            self._show_large(tr(exhibit.large_graph))
         self._context.required_view.flush()
         self._context.window.show_tab(subject, exhibit.tab)
         self._context.window.set_tree_aside(is_aside=exhibit.is_wide)
@@ -135,10 +136,6 @@ class TourStage:
         self._exhibit = exhibit
         self._dialog = next((dialog for dialog in self._open_dialogs() if dialog not in others), None)
         self.offer_comparisons(is_offered=False)
-        if exhibit.proposal is not None:
-            self._fill_form(exhibit.proposal(self._context.cluster))
-        if exhibit.view:
-            self._select_view(exhibit.view)
         return why_not
 
     def show_dialog(self, dialog: QDialog) -> None:
@@ -156,7 +153,7 @@ class TourStage:
     def offer_comparisons(self, *, is_offered: bool) -> None:
         """Show or hide the list in Compare, which would lead away from the chapter."""
         if self.dialog is not None and self.dialog.inherits("CompareWindow"):
-            cast("CompareWindow", self.dialog).rows.setVisible(is_offered)
+            cast("CompareWindow", self.dialog).offer_list(is_offered=is_offered)
 
     def enlarge_storage_paths(self, *, is_enlarged: bool) -> None:
         """Give the page of a volume to its diagram, or show all its panels again."""
@@ -177,18 +174,12 @@ class TourStage:
         if dialog.experiment.view is not None:
             dialog.experiment.view.set_value(LINK_SPEEDS, bytes_per_second)
 
-    def _fill_form(self, request: Request) -> None:
-        from hvgui.gui.jobs.dialogs.dialog import JobDialog  # noqa: PLC0415  not before a job is shown
+    def _show_large(self, title: str) -> None:
+        from hvgui.gui.graphs.pages.graph_panel import GraphPanel  # noqa: PLC0415  not before the first paint
 
-        dialog = self.dialog
-        if isinstance(dialog, JobDialog):
-            dialog.fill_form(request)
-
-    def _select_view(self, name: str) -> None:
-        from hvgui.gui.jobs.graphs.graph import JobGraph  # noqa: PLC0415  not before a job is shown
-
-        if self.dialog is not None and (graph := self.dialog.findChild(JobGraph)) is not None:
-            graph.select_view(name)
+        graph_choices_of(self._bridge).large_chart_title = title
+        for panel in self._pages.findChildren(GraphPanel):
+            panel.follow_large_chart()
 
     def delete_export(self) -> None:
         """Delete the tour's folder."""

@@ -39,10 +39,8 @@ class Exhibit:
     """Whether the exhibit's page needs the room of the tree on a small screen."""
     past_seconds: int | None = None
     """The time that passes before it's shown. None: a few minutes at the start of a chapter, and otherwise none."""
-    proposal: Callable[[Cluster], Request] | None = None
-    """What the form of its dialog is filled in with."""
-    view: str = ""
-    """The name of the graph that its dialog opens with. Empty: the first one."""
+    large_graph: str = ""
+    """The title of the graph that its page shows large. Empty: as the user has chosen."""
     span_seconds: float | None = None
     """The time span of the graphs on its page. None: as the user has chosen."""
 
@@ -65,6 +63,8 @@ class TourStep:
     """The speed of the network that Migrate tries under its other conditions. The lab stays as it is."""
     ends_with: TaskKind | None = None
     """The task whose end the audience waits for, if no dialog has it."""
+    lasts_seconds: int = 0
+    """The time that the audience watches, if there is no task to wait for."""
     speed: float = 0.0
     """The speed of the clock until the step ends. 0: it stays as the user has set it."""
     note: Callable[[Cluster], str] | None = None

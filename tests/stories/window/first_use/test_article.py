@@ -13,7 +13,7 @@ from PySide6.QtCore import QMargins, QPoint, QRect, QSize, Qt
 from PySide6.QtWidgets import QApplication, QCheckBox, QLabel, QMenu, QScrollArea, QWidget
 
 from hvgui.cluster.records.network import GIGABIT
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.vms.guests import MAX_EMULATED_IOPS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.cards.processor_picture import ProcessorPicture
@@ -31,13 +31,14 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.volume.tab import VolumeTab
+from hvgui.gui.features.vms.access_path_picture import AccessPathPicture
 from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
-from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.pages.metric_panels import VmPanel
 from hvgui.gui.graphs.pages.node_memory import HostMemoryPanel
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
-from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.settings.window import SettingsWindow
@@ -89,12 +90,16 @@ def _warns_of_shared_network(_user: Newcomer, panel: ValidationPanel) -> object:
     return panel.results.tree.findItems("iSCSI traffic", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
 
 
-def _present_ways(page: ProcessorComparison) -> list[bool]:
-    return [way.is_present for way in page.picture.ways]
+def _present_ways(picture: AccessPathPicture) -> list[bool]:
+    return [way.is_present for way in picture.ways]
 
 
-def _is_on_fast_way(_user: Newcomer, page: ProcessorComparison) -> bool:
-    return _present_ways(page) == [False, True] and page.window().rows.isHidden()
+def _fills_window(picture: AccessPathPicture) -> bool:
+    return picture.width() > 0.9 * picture.window().width()
+
+
+def _is_on_fast_way(_user: Newcomer, picture: AccessPathPicture) -> bool:
+    return _present_ways(picture) == [False, True] and _fills_window(picture)
 
 
 def _reaches_beyond_node(_user: Newcomer, panel: HostMemoryPanel) -> bool:
@@ -111,15 +116,40 @@ def _take_turns(_user: Newcomer, panel: HostMemoryPanel) -> bool:
     return min(np.ptp(first), np.ptp(second)) > 4 * GIB and np.ptp(first + second) < GIB
 
 
-def _took_snapshot(user: Newcomer, dialog: RequestDialog) -> bool:
-    names = [snapshot.name for snapshot in user.vm("WEB01").snapshots]
-    frozen = [file.title for file in dialog.picture.steps[0].files if file.icon == "lock"]
-    return dialog.job.phase is JobPhase.DONE and (names, frozen) == (["Before the update"], ["WEB01.vhd"])
+def _disk_iops(panel: VmPanel) -> np.ndarray:
+    """Return what the guest got in the last ten minutes, if that is the large graph."""
+    if not panel.disks.isVisible() or panel.disks.drawing is None or panel.span_seconds != 600.0:
+        return np.zeros(1)
+    return panel.disks.drawing.lines[0][1]
 
 
-def _discarded_changes(user: Newcomer, dialog: RequestDialog) -> bool:
-    lost = dialog.picture.steps[-1]
-    return user.vm("WEB01").state is VmState.SAVED and lost.points_back and lost.changes_bytes > GIB
+def _is_held_back(_user: Newcomer, panel: VmPanel) -> bool:
+    iops = _disk_iops(panel)
+    return iops[0] < 100 and iops[-1] == max(iops) == MAX_EMULATED_IOPS
+
+
+def _rose_with_drivers(_user: Newcomer, panel: VmPanel) -> bool:
+    iops = _disk_iops(panel)
+    return MAX_EMULATED_IOPS in iops and iops[-1] > 2.5 * MAX_EMULATED_IOPS
+
+
+def _states_one_size(_user: Newcomer, dialog: ExportDialog) -> bool:
+    assert dialog.job.exported_folder.parent.name.startswith("hvgui-tour-")
+    texts = (_texts(dialog), dialog.answer.brief.figures_text)
+    return [station.holds for station in dialog.route.stations] == ["8 GB of files"] * 2 and " MB" not in str(texts)
+
+
+def _warns_of_slow_vms(_user: Newcomer, dialog: ImportDialog) -> bool:
+    return dialog.job.phase is JobPhase.DRAFTING and dialog.banner.property("tone") == "warning"
+
+
+def _keeps_order_of_nodes(user: Newcomer, page: StorageComparison) -> bool:
+    orders = [[node.name for node in picture.reach.nodes] for picture in (page.with_csv, page.without_csv)]
+    return user.vm("FS01").owner == NODE2 and orders == [["NODE1", "NODE2"]] * 2
+
+
+def _blackout_colors(tab: VolumeTab) -> list[ColorRole | None]:
+    return [vm.blackout_color for vm in tab.reach_picture.vms]
 
 
 def _drawn_vms(user: Newcomer, tab: VolumeTab) -> dict[str, str]:
@@ -129,6 +159,7 @@ def _drawn_vms(user: Newcomer, tab: VolumeTab) -> dict[str, str]:
 def _share_one_lun(user: Newcomer, tab: VolumeTab) -> bool:
     is_used_by_both = all(node.bytes_per_second for node in tab.reach_picture.reach.nodes)
     assert tab.reach_picture.inks.line > 1.4 * tab.fontMetrics().height()
+    assert _blackout_colors(tab) == [None, ColorRole.MAIN]
     return is_used_by_both and _drawn_vms(user, tab) == {"MAIL01": "NODE1", "SHOP01": "NODE2"}
 
 
@@ -153,7 +184,7 @@ SIGHTS = {
         Sight(DiskManagement, ("The guest has 2 disks",)),
         Sight(DiskManagement, ("recognized, not foreign",)),
     ),
-    2: (Sight(ProcessorComparison, holds=_is_on_fast_way),),
+    2: (Sight(AccessPathPicture, holds=_is_on_fast_way),),
     3: (
         Sight(ProcessorPicture, holds=lambda _, picture: "= 12" in picture.summary()),
         Sight(
@@ -167,22 +198,17 @@ SIGHTS = {
         Sight(HostMemoryPanel, holds=_take_turns),
     ),
     5: (
-        Sight(
-            ExportDialog,
-            ("TEST01 as a set of files", "TEST01.vhd"),
-            lambda _, dialog: dialog.job.exported_folder.parent.name.startswith("hvgui-tour-"),
-        ),
+        Sight(ExportDialog, ("TEST01 as a set of files", "TEST01.vhd"), _states_one_size),
+        Sight(ImportDialog, ("VMs may be slow for", "on the same SAN"), _warns_of_slow_vms),
         Sight(ImportDialog, ("it runs beside TEST01",), holds=_has_running_copy),
-        Sight(RequestDialog, ("A snapshot of WEB01 was taken",), _took_snapshot),
-        Sight(RequestDialog, ("was returned to",), _discarded_changes),
     ),
     6: (
+        Sight(VmPanel, ("LINUX01 uses emulated devices.",), _is_held_back),
         Sight(
-            ProcessorComparison,
-            ("LINUX01 uses emulated devices.",),
-            lambda _, page: _present_ways(page) == [True, False],
+            AccessPathPicture,
+            holds=lambda _, picture: _present_ways(picture) == [True, False],
         ),
-        Sight(ProcessorComparison, ("LINUX01 uses VMBus.",), _is_on_fast_way),
+        Sight(VmPanel, ("LINUX01 uses VMBus.",), _rose_with_drivers),
     ),
     7: (
         Sight(
@@ -212,9 +238,17 @@ SIGHTS = {
         Sight(MigrateDialog, holds=lambda user, _: user.vm("FS01").booted_vendor == "AMD"),
     ),
     11: (
-        Sight(VolumeTab, ("Only NODE2 can", "this LUN had to move with it")),
-        Sight(StorageComparison, ("shortens the blackout",)),
-        Sight(VolumeTab, holds=lambda _, tab: "2 nodes can read and write" in tab.reach_picture.reach.sentence),
+        Sight(
+            VolumeTab,
+            ("Only NODE2 can", "this LUN had to move with it"),
+            lambda _, tab: _blackout_colors(tab) == [ColorRole.SECOND],
+        ),
+        Sight(StorageComparison, ("shortens the blackout",), _keeps_order_of_nodes),
+        Sight(
+            VolumeTab,
+            ("The coordinator manages",),
+            lambda _, tab: "2 nodes can read and write" in tab.reach_picture.reach.sentence,
+        ),
         Sight(VolumeTab, holds=lambda user, tab: _drawn_vms(user, tab) == {"MAIL01": "NODE1", "SHOP01": "NODE1"}),
         Sight(VolumeTab, ("SHOP01 moved to NODE2", "MAIL01 kept reading and writing"), _share_one_lun),
     ),
@@ -336,6 +370,7 @@ def _essentials(user: Newcomer) -> dict[str, object]:
     essentials["failovers"] = [len(vm.failed_over_ns) for vm in cluster.vms.values()]
     essentials["links"] = [link.bytes_per_second for link in cluster.links.values()]
     essentials["storage"] = (cluster.has_shared_volumes, len(cluster.volumes), len(cluster.luns))
+    essentials["SANs"] = list(cluster.sans.values())
     essentials["load balancing"] = cluster.load_watch
     return essentials
 
