@@ -100,6 +100,8 @@ def in_dialogs(
     commands = [command for command in COMMANDS if command.id not in left_out]
     for name, dialog in dialogs_of(app, commands, with_pages=True):
         if isinstance(dialog, ConfirmStep):
+            while app.bridge.session.work():  # It asks for the settings that the poll has to bring.
+                pass
             poll()
         yield Shown(name, dialog.windowTitle())
         wait_for_all_work(qtbot, app, dialog)

@@ -276,6 +276,7 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert confirmation.table.isVisible() and confirmation.table.lines[0].startswith("Maximum memory. Now: ")
     admin.finish(RealStepKind.MEMORY)
     assert followed.cluster.vms[vm.vm].memory.settings.most_bytes == 2 * maximum
+    assert dialog.brief().outcome.endswith(f"now, and can get up to {2 * maximum // GIB} GB.")
     dialog.close()
 
     other = vm_ref(followed.vm("WEB02"))

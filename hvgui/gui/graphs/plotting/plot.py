@@ -367,7 +367,7 @@ class LineStyle:
     hue: int | None = None
     """The color of a stacked area among `HUES`, instead of that of its role."""
     is_band: bool = False
-    """Whether it stands for the band of a range in the legend."""
+    """Whether the line stands for the band of a range in the legend."""
 
 
 @dataclass(frozen=True)

@@ -11,17 +11,17 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forecast_remarks
+from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of, extended, forecast_remarks
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
-from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.backends.backend import Backend, ButtonState, OnRealCluster
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.real_steps import step_brief, step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -245,7 +245,7 @@ class RealBackend(Backend):
         effect = job.describe_real_effect()
         if not effect or step.end is None:
             return brief
-        time = replace(whole_time((step.end.time_ms - step.sent.time_ms) / 1000), label=tr("until confirmed"))
+        time = Figure(format_time_left((step.end.time_ms - step.sent.time_ms) / 1000), tr("until confirmed"))
         outcome = " ".join(filter(None, (effect, job.describe_measured_wait())))
         return replace(brief, outcome=outcome, figures=(time,))
 

@@ -65,7 +65,7 @@ class GraphView:
     route: Sequence[RouteCard] = ()
     """The cards that stand before the buttons. A view that a card selects has no button."""
     is_preferred: bool = False
-    """Whether it's shown in place of the first view, until the user selects one. Of several, the last one is."""
+    """Whether the view is shown in place of the first one, until the user selects one. Of several, the last one is."""
     above: Callable[[], GraphView | None] | None = None
     """Returns a second graph, which shares its time axis. It's drawn from samples and the forecast of `metrics`."""
 

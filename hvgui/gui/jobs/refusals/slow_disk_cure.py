@@ -19,6 +19,9 @@ from hvgui.requests.core.request import Request
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
 
+_MAX_REMAINING_SHARE = 0.6
+"""A copy that leaves its slow SAN still reads there, so it only halves the harm."""
+
 
 def slows_other_vms(harm: Harm | None) -> bool:
     """Return whether a job's answer warns of slow disks."""
@@ -26,11 +29,17 @@ def slows_other_vms(harm: Harm | None) -> bool:
 
 
 def is_cure(harm: Harm, other: Harm | None) -> bool:
-    """Return whether the forecast of another choice has no slow VMs, and no trouble that the first one lacks."""
-    if other is None or not other.is_complete or slows_other_vms(other) or other.rating.rank > harm.rating.rank:
+    """Return whether another choice spares the slow VMs, wholly or much sooner, and has no trouble of its own."""
+    if other is None or not other.is_complete or other.rating.rank > harm.rating.rank:
+        return False
+    if slows_other_vms(other) and _slow_vm_seconds(other) > _MAX_REMAINING_SHARE * _slow_vm_seconds(harm):
         return False
     has_new_risk = bool({risk.code for risk in other.risks} - {risk.code for risk in harm.risks})
     return not has_new_risk and {entry.vm for entry in other.vms} <= {entry.vm for entry in harm.vms}
+
+
+def _slow_vm_seconds(harm: Harm) -> float:
+    return 0.0 if harm.slow_disks is None else harm.slow_disks.vm_count * harm.slow_disks.seconds
 
 
 class SlowDiskCure(QObject):

@@ -64,7 +64,8 @@ def test_each_job_stays_in_view_and_the_migration_has_three_passes(newcomer: New
     _watches(user, dialog, chart)
     seen = guest_disks(dialog.job.vm)[-1]
     name = f"{dialog.job.vm.name}-disk{seen.number}"
-    assert (dialog.graphs.slots.cards[-1].title, chart.curves[-1].name, seen.disk.name) == (name, name, f"{name}.vhdx")
+    assert (dialog.graphs.slots.cards[-1].title, seen.disk.name) == (name, f"{name}.vhdx")
+    assert chart.curve("New disk").measured[1].max() > 1e9
     dialog.close()
 
     dialog, chart = _opens(user, "import")

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Detail, Figure
+from hvgui.cluster.results.brief import Detail, Figure, ScreenDetail
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     MEMORY_DEMAND,
     MEMORY_IN_USE,
@@ -136,7 +136,7 @@ def shortage_figures(shortage: MemoryShortage) -> tuple[Figure, Figure]:
 
 def more_figures(outlook: MemoryOutlook) -> Detail:
     """Return the link for the VM in the graphs."""
-    return Detail("More figures", (*_status(outlook), _maximums(outlook), *_movements(outlook)))
+    return ScreenDetail("More figures", (*_status(outlook), _maximums(outlook), *_movements(outlook)))
 
 
 def _status(outlook: MemoryOutlook) -> Iterator[str]:

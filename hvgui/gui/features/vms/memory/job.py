@@ -9,7 +9,7 @@ from PySide6.QtCore import Signal
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import in_seconds
+from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
@@ -101,6 +101,16 @@ class MemoryJob(Job[MemoryDraft]):
         is_canceled = any(task.new_memory is None for task in self.parts.tasks)
         if is_canceled and self.forecast.held_seconds is not None:
             self.forecast.release()
+
+    def describe_real_effect(self) -> str:
+        vm = self.cluster.vms.get(self.vms[0])
+        if vm is None or not vm.is_running:
+            return ""
+        template = "{vm} has {size} now."
+        if vm.memory.settings.dynamic:
+            template = "{vm} has {size} now, and can get up to {maximum}."
+        maximum = format_bytes(vm.memory.settings.most_bytes)
+        return tr(template, vm=vm.name, size=format_bytes(vm.assigned_bytes), maximum=maximum)
 
     def focus_on(self, vm: VmId) -> None:
         if any(judged.id == vm for judged in self.outlook.judged_vms):
