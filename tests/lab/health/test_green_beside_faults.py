@@ -169,4 +169,5 @@ def test_failed_vm_with_a_logged_error_gets_one_warning_and_no_unknown_cause(tmp
     assert not any("cause isn't known" in finding.sentence for finding in first_look(cluster).findings)
     lab.start("WEB")
     (problem,) = lab.warnings
-    assert "Windows logged an error" in problem.message
+    assert problem.message.startswith("WEB failed on the real cluster, and hasn't started there since.")
+    assert "cause isn't known" not in problem.message
