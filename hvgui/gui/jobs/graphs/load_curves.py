@@ -65,9 +65,13 @@ class Traffic(NamedTuple):
     rates: Column
 
 
-def san_curves(job: Job[Any], storage: SharedStorage, job_name: str, *, is_copy: bool) -> list[Curve]:
+def san_curves(
+    job: Job[Any], storage: SharedStorage, since_seconds: float, job_name: str, *, is_copy: bool
+) -> list[Curve]:
     """Return the layers of a SAN's traffic, from the bottom. The job of a copy has one each for reads and writes."""
-    past = Traffic(storage.past.seconds, storage.past.traffic)
+    # A job that ended before the axis begins gets no entry in the legend.
+    first = max(0, int(storage.past.seconds.searchsorted(since_seconds)) - 1)
+    past = Traffic(storage.past.seconds[first:], storage.past.traffic[:, first:])
     future = Traffic(storage.forecast.seconds, storage.forecast.traffic)
     return _layers(job, past, future, job_name, is_copy=is_copy)
 

@@ -152,10 +152,10 @@ def _traffic_view(
     cluster = job.cluster
     name = name_device(cluster, device)
     is_copy = route is not None and route.source is not None
+    since_seconds, _ = _writing_span(job)
     if device.kind is DeviceKind.DRIVE:
         if is_imported(cluster):
             return None
-        since_seconds, _ = _writing_span(job)
         curves = partial(drive_curves, job, device, since_seconds, words.traffic, is_copy=is_copy)
         drive = cluster.node_drives.get((NodeId(device.node or 0), device.root))
         limit = LimitLine(drive_bytes_per_second(drive), tr("Limit of the drive"), ColorRole.SECOND)
@@ -163,7 +163,7 @@ def _traffic_view(
         storage = next((storage for storage in storages if storage.san.id == device.number), None)
         if storage is None:
             return None
-        curves = partial(san_curves, job, storage, words.traffic, is_copy=is_copy)
+        curves = partial(san_curves, job, storage, since_seconds, words.traffic, is_copy=is_copy)
         limit = _san_limit(storage)
     heading = tr(_heading_template(cluster, route), storage=name)
     return GraphView(
