@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _FULL_SHARE = 0.9999
+"""Less than all of a device's room, because of rounding. Our own choice."""
 
 
 def read_routes(world: World, flows: Mapping[VmId, int]) -> tuple[dict[VmId, TaskRoute], dict[Device, DeviceLoad]]:

@@ -16,6 +16,7 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import GuestMemory, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
 
@@ -320,6 +321,8 @@ def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
         started_ns=None,
         left_file_bytes=None,
         surplus=None,
+        load=with_usual_demand(vm).load,
+        usual_demand=None,
         read_fault=None,
         starts_again=False,
         fails_back_to=None,

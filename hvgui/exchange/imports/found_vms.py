@@ -281,6 +281,8 @@ def _setting_problems(vm: VirtualMachine) -> Iterator[str]:
     has_valid_shares = 0 <= load.disk_read_share <= 1 and 0 <= (load.cpu_at_write_rates or 0.0) < MAX_FIGURE
     if not has_valid_shares or load.disk_bytes_per_io <= 0 or not 1 <= vm.scheduling.weight <= 10_000:
         yield "has an invalid load or processor weight"
+    if vm.usual_demand is not None:
+        yield "has a played memory demand, which no export contains"
     policy = vm.failover
     hours = range(24)
     has_valid_limit = 0 <= (policy.most_failures or 0) <= MAX_FAILURES and 0 < policy.period_hours < MAX_FIGURE

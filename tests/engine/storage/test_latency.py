@@ -13,6 +13,8 @@ from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.results.devices import DeviceKind
+from hvgui.cluster.results.job_route import read_job_route
 from hvgui.cluster.results.metrics import disk_latency_seconds
 from hvgui.cluster.results.storage_load import read_storage_load
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
@@ -84,7 +86,7 @@ def test_only_vms_that_share_the_device_wait_for_all_that_is_in_progress(device)
     load = read_storage_load(busy.disks, SAN, {0}, is_running=True)
     slowed = [_NEIGHBOR, _STRANGER] if device == "san" else [_NEIGHBOR]
     assert load.slowed_vm_bits == sum(1 << vm for vm in slowed)
-    assert (load.limiting_node is None) == (device == "san")
+    assert (read_job_route(busy.disks, {0}).limit.device.kind is DeviceKind.SAN) == (device == "san")
     assert load.other_job_bytes_per_second == load.job_bytes_per_second
     for vm in (_NEIGHBOR, _STRANGER):
         expected_seconds = 8 * MIB / load.job_bytes_per_second if vm in slowed else 0.0

@@ -18,7 +18,7 @@ _FOLLOW_FROM_THE_STATE = {
 }
 _OF_THE_GUEST = {
     *("guest", "load", "clients", "reported", "memory_status", "memory.regions", "memory.cold_zero_share"),
-    *("disks.contents", "disks.origin"),
+    *("disks.contents", "disks.origin", "usual_demand"),
 }
 _OF_THE_READING = {"protection", "are_controllers_read", "unread_memory", "is_id_assumed", "without_adapters"}
 _FOLLOW_FROM_A_PATH = {

@@ -9,6 +9,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.played_demand import usual_demand_of, with_usual_demand
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.export.configuration import without_cluster_references
 from hvgui.requests.checks.memory_shortage import find_shortage
 from hvgui.requests.findings.unknowns import not_checked
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
@@ -56,6 +57,8 @@ def test_usual_demand_outlasts_other_settings_and_loads_but_not_an_entered_deman
     lab.ask(SetLoad(lab.vm.id, replace(lab.vm.load, cpu=LoadCurve(level=0.5))))
     assert usual_demand_of(lab.vm) == USUAL.times(0.5)
     assert cloned(lab.world.cluster, CloneVm(vm=lab.vm.id, name="COPY", guid="")).load.memory == USUAL.times(0.5)
+    exported = without_cluster_references(lab.vm)
+    assert (exported.load.memory, exported.usual_demand) == (USUAL.times(0.5), None)
     set_demand(lab, 1.5, is_played=False)
     assert lab.vm.usual_demand is None
     assert shortage_with(lab, 4) is None
