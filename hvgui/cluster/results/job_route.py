@@ -50,6 +50,10 @@ class JobRoute(NamedTuple):
         stops = (self.destination, self.source, self.way)
         return next((stop for stop in stops if stop is not None and stop.load.is_full), None)
 
+    def stop_at(self, device: Device) -> Stop | None:
+        """Return the stop at a device. None: the route doesn't cross it."""
+        return next((stop for stop in self.stops if stop.device == device), None)
+
 
 def _busiest(stops: Iterable[Stop]) -> Stop | None:
     return max(stops, key=lambda stop: (stop.load.is_full, stop.load.busy_share), default=None)
@@ -92,10 +96,11 @@ class RouteSeries(msgspec.Struct, frozen=True, eq=False, dict=True):
         """Return the bytes per second of a drive in three rows: of other jobs, and what the job reads and writes."""
         rates = np.zeros((3, len(self.routes)))
         for place, route in enumerate(self.routes):
-            for stop in () if route is None else route.stops:
-                if stop.device == device:
-                    own = (stop.read_bytes_per_second, stop.written_bytes_per_second)
-                    others = stop.load.transfer_bytes_per_second - sum(own)
-                    # Less than a byte per second is a rounding error.
-                    rates[:, place] = (others if others >= 1.0 else 0.0, *own)
+            stop = None if route is None else route.stop_at(device)
+            if stop is None:
+                continue
+            own = (stop.read_bytes_per_second, stop.written_bytes_per_second)
+            others = stop.load.transfer_bytes_per_second - sum(own)
+            # Less than a byte per second is a rounding error.
+            rates[:, place] = (others if others >= 1.0 else 0.0, *own)
         return rates
