@@ -30,6 +30,7 @@ class DeviceCard(QAbstractButton):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.card = RouteCard("", "")
+        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)  # Without a graph too, so that a screen reader says it.
         self.setSizePolicy(QSizePolicy.Policy.Maximum, QSizePolicy.Policy.Fixed)
 
     def show_card(self, card: RouteCard) -> None:
@@ -39,7 +40,6 @@ class DeviceCard(QAbstractButton):
         is_resized = (card.title, card.is_limit) != (self.card.title, self.card.is_limit) or card.busy_share is None
         self.card = card
         self.setCheckable(bool(card.view))
-        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus if card.view else Qt.FocusPolicy.NoFocus)
         self.setCursor(Qt.CursorShape.PointingHandCursor if card.view else Qt.CursorShape.ArrowCursor)
         self.setAccessibleName(f"{card.title}: {card.text}")
         self.setToolTip(f"{card.title}: {card.text}. {card.explanation}")

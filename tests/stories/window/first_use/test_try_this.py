@@ -41,7 +41,8 @@ def _watches(user: Newcomer, dialog: JobDialog, chart: LiveChart) -> float:
         dialog.redraw()
         assert all(step.state is StepState.CURRENT for step in steps.steps if steps.caption_of(step))
     assert job.phase is JobPhase.DONE
-    assert chart.drawing.end_seconds > job.times.began_seconds + seconds
+    # The start of a new guest is only in the list of steps.
+    assert chart.drawing.end_seconds > job.written_ns / NANOSECONDS > job.times.began_seconds
     return seconds
 
 

@@ -370,7 +370,7 @@ class MemoryDiagnosis:
     def _compare_peak(self) -> str:
         demand_bytes = float(self.path.demand_bytes.max()) if self.peak is None else self.peak.size_bytes
         demand, maximum = _compared(demand_bytes, self.vm.memory.settings.most_bytes)
-        return tr("It needs up to {demand} of its {maximum} maximum.", demand=demand, maximum=maximum)
+        return tr("It needs up to {demand} of at most {maximum}.", demand=demand, maximum=maximum)
 
     def _peak_bytes(self) -> float:
         """Return the most memory that the VM should get, which may be long after the path's end."""
