@@ -38,7 +38,8 @@ _IMPORTED_VM = {
     **_because(
         _SIMULATED,
         "assigned_bytes load clients seen_features booted_vendor task pending failed_over_ns is_failed failed_ns "
-        "starts_again fails_back_to without_adapters follows_storage_ns lacks_room left_file_bytes started_ns surplus",
+        "starts_again fails_back_to without_adapters follows_storage_ns lacks_room left_file_bytes started_ns surplus"
+        " usual_demand",
     ),
     **_because(_OBSERVED, "unread_memory is_id_assumed cloned_from read_fault"),
     **_because(_OBSERVED, "is_size_assumed", "disks."),
