@@ -30,6 +30,7 @@ from hvgui.requests.core.problems import PEAK_ABOVE_MEANS, Problem, warning
 from hvgui.requests.core.request import Request
 
 DEMAND_ABOVE_LIMIT = "demand-above-limit"
+UNMET_DEMAND = "unmet-demand"
 
 
 @dataclasses.dataclass(frozen=True)

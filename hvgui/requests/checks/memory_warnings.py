@@ -24,7 +24,6 @@ from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.memory_checks import is_resized_while_running, sizes_by_name
 from hvgui.requests.checks.memory_shortage import find_shortage, note_on_bound
 from hvgui.requests.checks.numa_checks import numa_problems
-from hvgui.requests.checks.shared_memory import find_unmet_demand
 from hvgui.requests.checks.storage_checks import memory_file_room
 from hvgui.requests.core.powershell import is_2012
 from hvgui.requests.core.problems import MAXIMUM_ABOVE_NODE, Problem, warning
@@ -40,6 +39,8 @@ _USE_STATIC = "Use static memory."
 
 def memory_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
     """Yield the warnings about valid settings."""
+    from hvgui.requests.checks.shared_memory import find_unmet_demand  # noqa: PLC0415  the start page needs no numpy
+
     yield from _failover_warnings(cluster, vm, settings)
     if shortage := find_shortage(cluster, vm, settings):
         yield shortage.as_warning()

@@ -24,9 +24,8 @@ from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.values.calendar import format_time_of_day
 from hvgui.cluster.values.portable_math import cos_of_turns
 from hvgui.cluster.values.units import format_compared_bytes, nanoseconds
+from hvgui.requests.checks.memory_shortage import UNMET_DEMAND
 from hvgui.requests.core.problems import Problem, warning
-
-UNMET_DEMAND = "unmet-demand"
 
 _Values = NDArray[np.float64]
 _STEP_SECONDS = 907

@@ -13,11 +13,11 @@ from hvgui.cluster.values.units import MEMORY_STEP_BYTES, format_bytes
 from hvgui.requests.checks.memory_checks import is_resized_while_running, lowers_minimum, takes_more_memory
 from hvgui.requests.checks.memory_shortage import (
     DEMAND_ABOVE_LIMIT,
+    UNMET_DEMAND,
     MemoryShortage,
     find_shortage,
 )
 from hvgui.requests.checks.memory_warnings import LINUX_MINIMUM_BYTES, LINUX_STEP_BYTES
-from hvgui.requests.checks.shared_memory import UNMET_DEMAND
 from hvgui.requests.checks.surplus_warnings import WAITING_SURPLUS
 from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
 from hvgui.requests.core.problems import Problem

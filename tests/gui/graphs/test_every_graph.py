@@ -17,7 +17,7 @@ _PACKAGE = Path(hvgui.__file__).parent
 _DIAGRAMS = {
     *("CardsCanvas", "ChainPicture", "ClientPicture", "DriveCards", "GuestScreen", "ImportCards", "NetworkMap"),
     *("ProcessorPicture", "StoragePathsPicture", "RoutePicture", "SlotCards", "AccessPathPicture", "ValidationMap"),
-    *("VoteDiagram", "WiringPicture", "FeatureTable", "SwitchPicture"),
+    *("VoteDiagram", "WiringPicture", "FeatureTable", "SwitchPicture", "DottedPicture"),
 }
 """They show objects and how they are connected, and no values on a scale."""
 _LISTS = {"BusyList", "DiskBars", "StorageBars"}

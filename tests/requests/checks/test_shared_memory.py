@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve, MemorySettings
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.checks.shared_memory import UNMET_DEMAND
+from hvgui.requests.checks.memory_shortage import UNMET_DEMAND
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from tests.harness.clusters.small_cluster import small_vm
