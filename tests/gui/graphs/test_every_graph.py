@@ -30,7 +30,7 @@ _NO_COLOR = re.compile(r"red hat|blue screen", re.IGNORECASE)
 @cache
 def _classes() -> dict[str, ast.ClassDef]:
     sources = (path.read_text("utf-8") for path in (_PACKAGE / "gui").rglob("*.py"))
-    trees = (ast.parse(source) for source in sources if "Chart" in source or "Graph" in source)
+    trees = (ast.parse(source) for source in sources if re.search("Chart|Graph|DottedPicture", source))
     return {node.name: node for tree in trees for node in tree.body if isinstance(node, ast.ClassDef)}
 
 
