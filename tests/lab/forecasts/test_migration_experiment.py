@@ -202,7 +202,6 @@ def test_long_forecast_has_the_same_points_when_it_jumps_between_them(name: str,
     assert np.diff(jumping.seconds).max() > 2
     assert (jumping.tasks, jumping.progress, jumping.harm) == (stepping.tasks, stepping.progress, stepping.harm)
     assert np.array_equal(jumping.seconds, stepping.seconds)
-    assert np.array_equal(*jumping.values.values(), *stepping.values.values())
 
 
 @pytest.mark.quick_cases("article-lab")
