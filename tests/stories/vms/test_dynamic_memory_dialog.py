@@ -399,11 +399,11 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     dialog = opened_for_all(app)
     chart = dialog.graphs.chart
     assert_in_view(qtbot, dialog, chart)
-    assert chart.style_of_chart.title == "Memory of VM02"
+    assert chart.style_of_chart.title.startswith("Memory of VM02")
     dialog.form.shown.value = VmId(1)
     says(qtbot, dialog, "VM02 is short of memory")
     click_remedy(qtbot, dialog, "Raise the maximum to 11 GB")
-    until(qtbot, lambda: chart.style_of_chart.title == "Memory of VM02")
+    until(qtbot, lambda: chart.style_of_chart.title.startswith("Memory of VM02"))
     dialog.form.weight.value = 7500
     assert dialog.job.draft.requests == (
         SetMemory(VmId(1), replace(before[1], weight=7500)),
@@ -415,7 +415,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     dialog.form.shown.value = VM
     press(qtbot, dialog)
     until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
-    assert chart.style_of_chart.title == "Memory of VM00"
+    assert chart.style_of_chart.title.startswith("Memory of VM00")
     after = {(vm.state, vm.memory.settings.dynamic, vm.memory.settings.weight) for vm in cluster_of(app).vms.values()}
     assert after == {(VmState.RUNNING, True, 7500)}
 

@@ -172,7 +172,7 @@ def track_of(scale, notices: str, limited_count: int = 0) -> Track:
     [
         (LINK_SPEEDS, "yynn", "Clients would notice below about 10 Gbit/s."),
         (LINK_SPEEDS, "ymnn", "Clients might notice below about 10 Gbit/s."),
-        (LINK_SPEEDS, "nnnn", "Clients wouldn't notice at any of these speeds."),
+        (LINK_SPEEDS, "nnnn", "With these memory writes, clients wouldn't notice at any of these speeds."),
         (LINK_SPEEDS, "yyyy", "Clients would notice at all of these speeds."),
         (LINK_SPEEDS, "?yyy", "Clients might notice at all of these speeds."),
         (LINK_SPEEDS, "????", "It isn't known at which speeds clients would notice."),

@@ -24,7 +24,7 @@ from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
 from hvgui.gui.features.vms.memory.demand_chart import LOWER_PLOT_HEIGHT, DemandChart
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE
-from hvgui.gui.features.vms.memory.limit_lines import USUAL_GROWTH, list_limit_lines
+from hvgui.gui.features.vms.memory.limit_lines import USUAL_GROWTH, list_limit_lines, title_with_limit
 from hvgui.gui.features.vms.memory.longer_forecast import ForecastLines, find_balloon_wait, forecast_lines
 from hvgui.gui.features.vms.memory.lower_views import LowerViews
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
@@ -87,7 +87,7 @@ class MemoryGraphs(QWidget):
         self.node_bar = CapacityBar("node memory")
         self._available = Label(role="strong", name="node memory available")
         self._beside_node = QWidget()
-        caption = Label(tr("Available"), tone=Ink.MUTED)
+        caption = Label(tr("Available now"), tone=Ink.MUTED)
         self._beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
         self.chart.put_beside(self.gauge)
         self.node_chart.put_beside(self._beside_node)
@@ -131,7 +131,7 @@ class MemoryGraphs(QWidget):
             outlook.now_seconds,
             limits=limits,
             bands=self._bands(vm),
-            title=tr("Memory of {name}", name=vm.name),
+            title=title_with_limit(outlook.cluster, outlook.as_drafted(vm)),
         )
         self._show_lower_view(vm)
         self.wait_note.show_wait(wait)

@@ -1,12 +1,20 @@
-"""The lines of a VM's memory limits, which both of its graphs have."""
+"""A VM's memory limits in its graphs: the lines that both have, and the title that names the tightest."""
 
 from __future__ import annotations
 
 import numpy as np
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown, rests_on_stand_in
+from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
+from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.gui.graphs.live_chart import Curve, LimitLine
 from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.memory_shortage import is_limit_assumed
+from hvgui.requests.checks.storage_checks import memory_file_room
 
 USUAL_GROWTH = 4
 """Few VMs grow beyond this many times their startup memory."""
@@ -30,3 +38,32 @@ def list_limit_lines(settings: MemorySettings, curves: tuple[Curve, ...]) -> lis
     if settings.least_bytes <= _CLOSE_LIMITS_SHARE * settings.most_bytes:
         lines.append(LimitLine(settings.least_bytes, tr("Minimum")))
     return lines
+
+
+def title_with_limit(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the title of a VM's graph, with what would stop its growth first if that is known."""
+    if limit := _name_tightest_limit(cluster, vm):
+        return tr("Memory of {name}, limited by {limit}", name=vm.name, limit=limit)
+    return tr("Memory of {name}", name=vm.name)
+
+
+def _name_tightest_limit(cluster: Cluster, vm: VirtualMachine) -> str:
+    settings = vm.memory.settings
+    if not vm.assigned_bytes or rests_on_stand_in(cluster, vm, Input.VM_MEMORY):
+        return ""
+    if not settings.dynamic:
+        return tr("its static size")
+    node = cluster.nodes[vm.owner]
+    is_silent = node.unanswered_since_ns is not None
+    is_node_unknown = is_silent or is_reserve_unknown(cluster, node) or doubt_on_free_memory(cluster, node.id)
+    if is_node_unknown or is_limit_assumed(cluster, vm, settings) or not takes_part(cluster, vm):
+        return ""
+    # Of two equal limits, the first is named.
+    room_bytes = {
+        tr("its maximum"): settings.most_bytes - vm.assigned_bytes,
+        tr("{node}'s memory", node=node.name): max(0, cluster.free_bytes_on(node.id)),
+    }
+    if file_room := memory_file_room(cluster, vm):
+        place, free_bytes = file_room
+        room_bytes[tr("the space on {place}", place=place)] = free_bytes
+    return min(room_bytes, key=room_bytes.__getitem__)

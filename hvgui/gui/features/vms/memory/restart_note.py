@@ -42,5 +42,5 @@ def _restart_note(cluster: Cluster, vm: VirtualMachine) -> str:
     if cluster.profile.features.minimum_memory:
         return tr("Changing startup memory, raising the minimum or lowering the maximum requires a restart.")
     if cluster.profile.name == TEST_LAB:
-        return tr("On 2008 R2 with Service Pack 1, changing these limits requires a restart.")
-    return tr("On this release, changing these limits requires a restart.")
+        return tr("On 2008 R2 with Service Pack 1, only buffer and weight change without a restart.")
+    return tr("On this release, only buffer and weight change without a restart.")

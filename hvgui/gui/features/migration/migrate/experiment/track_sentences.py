@@ -33,7 +33,7 @@ class _Words(NamedTuple):
 
 
 _OF_SPEEDS = _Words(
-    never="Clients wouldn't notice at any of these speeds.",
+    never="With these memory writes, clients wouldn't notice at any of these speeds.",
     always="Clients would notice at all of these speeds.",
     maybe_always="Clients might notice at all of these speeds.",
     turning_point="Clients would notice below about {value}.",

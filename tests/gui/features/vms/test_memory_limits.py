@@ -1,0 +1,53 @@
+"""The title of a VM's memory graph names what would stop its growth first, but never a guess."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.vms.memory.limit_lines import title_with_limit
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.inventories.collected_inventories import cluster_of, sound_inventory
+from tests.harness.inventories.less_knowledge import OMISSIONS
+
+
+@pytest.mark.parametrize(
+    ("maximum_gb", "node_gb", "file_room_gb", "limit"),
+    [
+        (8, 30, 900, "its maximum"),
+        (8, 8, 900, "its maximum"),
+        (8, 7, 900, "NODE1's memory"),
+        (8, 30, 3, "the space on Volume1"),
+        (8, 2, 3, "NODE1's memory"),
+    ],
+)
+def test_tightest_limit_is_named(maximum_gb, node_gb, file_room_gb, limit):
+    vm = dynamic_guest(maximum_mib=maximum_gb * 1024)
+    cluster = Cluster(memory_record([vm], node_gb))
+    volume = cluster.volumes[vm.disks[0].volume]
+    cluster.put(replace(volume, size_bytes=volume.used_bytes + file_room_gb * GIB))
+
+    assert title_with_limit(cluster, cluster.vms[vm.id]) == f"Memory of VM00, limited by {limit}"
+
+
+def test_vm_that_is_off_has_no_limit():
+    vm = dynamic_guest(state=VmState.OFF)
+
+    assert title_with_limit(Cluster(memory_record([vm])), vm) == "Memory of VM00"
+
+
+@pytest.mark.parametrize("omission", ["without the memory of nodes", "without the memory of one VM"])
+def test_limit_that_rests_on_a_guess_is_not_named(omission, tmp_path):
+    inventory = sound_inventory()
+
+    def count_named():
+        cluster = cluster_of(inventory, tmp_path)
+        return sum("limited by" in title_with_limit(cluster, vm) for vm in cluster.vms.values())
+
+    named_count = count_named()
+    OMISSIONS[omission](inventory)
+
+    assert count_named() < named_count
