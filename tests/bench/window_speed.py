@@ -244,16 +244,32 @@ def frame_seconds(sample: str, frames: int) -> dict[str, float]:
             "Migrate for a node's VMs": ("vm.live-migrate-ask", many),
             "Drain": ("node.drain", (Ref(Kind.NODE, vm.owner),)),
         }
-        return {name: _frames_of_job(app, command, refs, frames) for name, (command, refs) in jobs.items()}
+        seconds = {name: _frames_of_job(app, command, refs, frames) for name, (command, refs) in jobs.items()}
+        return {**seconds, "Dynamic Memory": _frames_of_dynamic_memory(app, frames)}
 
 
-def _frames_of_job(app: Opened, command: str, refs: tuple[Ref, ...], frames: int) -> float:
-    """A frame is an update with its painting. They are drawn here, in place of the dialog's own timer."""
+def _open_dialog(app: Opened, command: str, refs: tuple[Ref, ...]) -> Any:
     app.window.panes.reveal(refs[0])
     _pause_and_settle(app)
     app.window.services.run_command(command, refs=refs)
     dialog = _awaited(app, lambda: next(filter(_has_forecast, QApplication.topLevelWidgets()), None))
     dialog.resize(1130, 648)
+    return dialog
+
+
+def _frames_of_dynamic_memory(app: Opened, frames: int) -> float:
+    """This dialog's graphs move without a job."""
+    vm = max(app.bridge.cluster.vms.values(), key=lambda vm: (vm.is_running, vm.memory.settings.dynamic))
+    dialog = _open_dialog(app, "vm.memory", (Ref(Kind.VM, vm.id),))
+    app.bridge.session.set_speed(1.0)
+    app.bridge.session.play()
+    seconds = _draw_frames(app, dialog, frames)
+    dialog.reject()
+    return seconds
+
+
+def _frames_of_job(app: Opened, command: str, refs: tuple[Ref, ...], frames: int) -> float:
+    dialog = _open_dialog(app, command, refs)
     if command == "vm.add-disk":
         kind = dialog.form["disk kind"]
         kind.value = type(kind.value).FIXED  # A dynamic disk is there at once.
@@ -262,6 +278,17 @@ def _frames_of_job(app: Opened, command: str, refs: tuple[Ref, ...], frames: int
     app.bridge.session.set_speed(1.0)
     dialog.buttons.main.click()
     _awaited(app, lambda: dialog.job.phase.name == "RUNNING")
+    seconds = _draw_frames(app, dialog, frames)
+    assert dialog.job.phase.is_active, f"{command} has ended before its last frame."
+    dialog.cancel_job()
+    app.bridge.session.set_speed(30.0)
+    _awaited(app, lambda: not app.bridge.cluster.tasks)  # Otherwise the next job would find its VM busy.
+    dialog.reject()
+    return seconds
+
+
+def _draw_frames(app: Opened, dialog: Any, frames: int) -> float:
+    """A frame is an update with its painting. They are drawn here, in place of the dialog's own timer."""
     dialog._redraw_timer.blockSignals(True)
     seconds = 0.0
     for _ in range(frames):
@@ -275,11 +302,6 @@ def _frames_of_job(app: Opened, command: str, refs: tuple[Ref, ...], frames: int
             QApplication.sendPostedEvents(scene, QEvent.Type.MetaCall)
         QApplication.sendPostedEvents(dialog, QEvent.Type.UpdateRequest)
         seconds += time.thread_time() - began
-    assert dialog.job.phase.is_active, f"{command} has ended before its last frame."
-    dialog.cancel_job()
-    app.bridge.session.set_speed(30.0)
-    _awaited(app, lambda: not app.bridge.cluster.tasks)  # Otherwise the next job would find its VM busy.
-    dialog.reject()
     return seconds
 
 

@@ -317,7 +317,7 @@ def capacity_rows(name: str) -> Figures:
     return {"value": processor_seconds, "elapsed": seconds}
 
 
-DRAWN_JOBS = ("Migrate", "Add disk", "Import", "Migrate for a node's VMs", "Drain")
+DRAWN_JOBS = ("Migrate", "Add disk", "Import", "Dynamic Memory", "Migrate for a node's VMs", "Drain")
 
 
 def job_frames(name: str, frames: int) -> Figures:
