@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import QTimer
 
+from hvgui import Lab
+from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import TICK_MS, UNSEEN_TICK_MS
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME
 from hvgui.lab.running.outbox import SAMPLE_SECONDS
+from hvgui.real_cluster.practice.definition import practice_record
+from hvgui.real_cluster.steps.allowed import shut_down_and_change
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.vms.memory_and_processors import processors_of
+from tests.stories.following.test_carrying_out import Administrator
 
 SAMPLE = "small-business"
 
@@ -36,3 +44,49 @@ def test_migration_ends_and_is_in_the_graphs_while_the_window_rests(app, qtbot):
 
 def test_unseen_frame_has_room_for_all_its_samples():
     assert UNSEEN_TICK_MS / 1000 / SAMPLE_SECONDS <= SAMPLES_A_FRAME
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("is_crash", "told"), [(True, "dropped out"), (False, "answer")], ids=["outage", "finding"])
+def test_followed_cluster_is_recorded_and_its_trouble_is_notified(qtbot, follow, is_crash, told):
+    followed = follow(Lab.new(nodes=3, vms=6).world.cluster.record())
+    followed.read(10)
+
+    followed.window.showMinimized()
+    if is_crash:
+        followed.simulated.apply(CrashNode(2))
+    else:
+        followed.simulated.silence("NODE3")
+    for _ in range(12):
+        followed.read(30, every=15)
+    qtbot.waitUntil(lambda: bool(followed.notifications))
+
+    (notification,) = followed.notifications
+    assert told in notification
+    assert followed.window.isMinimized()
+    recording, present_ns = followed.session.path, followed.bridge.present_ns
+    followed.controls.leave.click()
+    followed.window.services.open_dropped(str(recording))
+    qtbot.waitUntil(lambda: followed.window.panes is not None)
+    assert followed.bridge.time_ns == present_ns
+
+
+@pytest.mark.thorough
+def test_sequence_of_real_steps_is_carried_on(qtbot, follow):
+    admin = Administrator(qtbot, follow, practice_record(), None, is_practice=True)
+    admin.allow()
+    followed = admin.followed
+    vm = followed.cluster.vms[followed.vm("WEB01")]
+    first, *others = shut_down_and_change(vm.id, [replace(processors_of(vm), vcpus=4)])
+    followed.bridge.want_step(first, companions=tuple(others))
+    admin.send()
+
+    followed.window.showMinimized()
+    for _ in range(200):
+        if followed.bridge.unended_steps():
+            followed.read(5)
+
+    assert [step.state for step in followed.bridge.steps] == [RealStepState.DONE] * 3
+    changed = followed.cluster.vms[vm.id]
+    assert (changed.vcpus, changed.is_running) == (4, True)
+    assert followed.window.isMinimized()
