@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.cluster.values.units import GIB, format_link_speed
+from hvgui.cluster.values.units import GIB, format_link_speed, format_rate
 from hvgui.exchange.building.cluster_builder import (
     ClusterBuilder,
     default_volume_count,
@@ -255,6 +255,8 @@ class _PlannedCluster:
         rows = range(len(self._emptiest))
         if self._sizing.pool is None:
             self._cluster.add_default_storage(max(volume_bytes, contents[row], 64 * GIB) for row in rows)
+            speed = format_rate(self._cluster.base.sans[0].bytes_per_second)
+            self._findings.note("storage", f"A SAN with {speed} was assumed. The times of storage jobs depend on it.")
         else:
             self._add_pool(self._sizing.pool, [contents[row] for row in rows], [files[row] for row in rows])
 

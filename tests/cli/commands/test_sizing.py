@@ -115,6 +115,7 @@ def test_omissions_and_assumptions_are_reported_also_by_what_if(
     said = capsys.readouterr().out
     assert "VMs that are off aren't counted: OLD." in said
     assert "used space isn't specified were assumed to be half full" in said
+    assert "A SAN with 2 GB/s was assumed" in said
     assert cli.main(["whatif", str(out), "--crashes-only", "--workers", "1"]) == 0
     said = capsys.readouterr().out
     assert "can sustain the failure of a node: the imported table doesn't specify the memory of RDS." in said

@@ -8,7 +8,14 @@ from PySide6.QtCore import QPoint, QTimer
 from pytestqt.qtbot import QtBot
 
 import hvgui.gui
-from hvgui.gui.shell.help.context_help import TOPIC_OF_CODE, TOPIC_OF_COMMAND, TOPIC_OF_FORM, TOPIC_OF_KIND
+from hvgui.gui.model.objects import Kind
+from hvgui.gui.shell.help.context_help import (
+    TOPIC_OF_CODE,
+    TOPIC_OF_COMMAND,
+    TOPIC_OF_FORM,
+    TOPIC_OF_KIND,
+    topic_of_page,
+)
 from hvgui.gui.shell.help.guide import GuidePage, guide_pages
 
 _GUI = Path(hvgui.gui.__file__).parent
@@ -42,3 +49,18 @@ def test_a_heading_is_scrolled_to_the_top(qtbot: QtBot) -> None:
     assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Memory files"
     qtbot.waitUntil(lambda: not any(timer.isActive() for timer in page.findChildren(QTimer, "guide page")))
     assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Memory files"
+
+
+def test_page_of_a_vm_leads_to_the_window() -> None:
+    assert topic_of_page(None, Kind.VM) == "window"
+
+
+def test_two_blocks_of_code_stay_apart(qtbot: QtBot, tmp_path: Path) -> None:
+    path = tmp_path / "page.md"
+    path.write_text("# Title\n\n```csv\nName\n```\n\n```\nhvgui\n```\n", encoding="utf-8")
+    page = GuidePage(None)  # type: ignore[arg-type]
+    qtbot.addWidget(page)
+
+    page.read(path)
+
+    assert "Name\n\nhvgui" in page.toPlainText()

@@ -372,6 +372,6 @@ class TargetPage(AnswerPage):
 
 def _sources(hosts: int) -> tuple[Choice[str], ...]:
     """Return the choices of nodes. If the table has no hosts, only new nodes can be planned."""
-    reason = "" if hosts else tr("The table lists no hosts.")
+    reason = "" if hosts else tr("The file has no sheet of hosts with their processors and memory.")
     title = tr("The &host in the table" if hosts == 1 else "The &hosts in the table")
     return Choice("hosts", title, reason=reason), Choice("new", tr("N&ew nodes"))

@@ -123,7 +123,6 @@ TOPIC_OF_KIND = {
     Kind.PLACE: "sites",
     Kind.POOL: _POOL,
     Kind.TASK: _MIGRATION,
-    **dict.fromkeys((Kind.VM, Kind.SERVICES), _VMS),
     **dict.fromkeys((Kind.NODE, Kind.NODES), _NODES),
     **dict.fromkeys((Kind.STORAGE, Kind.VOLUMES, Kind.VOLUME, Kind.SAN, Kind.LUN), _STORAGE),
     **dict.fromkeys((Kind.DISK, Kind.FILE, Kind.LOCAL_DRIVE), "disks"),

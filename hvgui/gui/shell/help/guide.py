@@ -99,7 +99,9 @@ class GuidePage(QTextBrowser):
         self.clear()
         self.setCurrentCharFormat(QTextCharFormat())
         # Qt doesn't show code in bold, which is how required keys are marked.
-        self.setMarkdown(re.sub(r"\*\*`(\w+)`\*\*", r"**\1**", path.read_text(encoding="utf-8")))
+        text = re.sub(r"\*\*`(\w+)`\*\*", r"**\1**", path.read_text(encoding="utf-8"))
+        # Qt would join two blocks of code that follow each other, so the first ends with an empty line.
+        self.setMarkdown(text.replace("\n```\n\n```", "\n\n```\n\n```"))
         self._adjust_blocks()
 
     def _adjust_blocks(self) -> None:

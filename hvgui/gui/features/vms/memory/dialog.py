@@ -70,7 +70,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
     def reject(self) -> None:
         """Close the dialog, and remind the user of a played demand that continues."""
         if is_any_demand_played(self.bridge.cluster):
-            reminder = tr("The played demand stays in effect. To end it, click 'Usual load' in Dynamic Memory.")
+            reminder = tr("The demand that you tried stays in effect. To end it, click 'Usual load' in Dynamic Memory.")
             self.context.window.show_message(reminder)
         super().reject()
 

@@ -131,7 +131,7 @@ class MemoryGraphs(QWidget):
             outlook.now_seconds,
             limits=limits,
             bands=self._bands(vm),
-            title=title_with_limit(outlook.cluster, outlook.as_drafted(vm)),
+            title=title_with_limit(outlook.cluster, outlook.as_drafted(vm), outlook.path_of(vm)),
         )
         self._show_lower_view(vm)
         self.wait_note.show_wait(wait)

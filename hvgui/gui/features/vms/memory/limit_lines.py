@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import takes_part
+from hvgui.gui.features.vms.memory.outlook import MemoryPath
 from hvgui.gui.graphs.live_chart import Curve, LimitLine
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.memory_shortage import is_limit_assumed
@@ -40,30 +41,33 @@ def list_limit_lines(settings: MemorySettings, curves: tuple[Curve, ...]) -> lis
     return lines
 
 
-def title_with_limit(cluster: Cluster, vm: VirtualMachine) -> str:
+def title_with_limit(cluster: Cluster, vm: VirtualMachine, path: MemoryPath) -> str:
     """Return the title of a VM's graph, with what would stop its growth first if that is known."""
-    if limit := _name_tightest_limit(cluster, vm):
-        return tr("Memory of {name}, limited by {limit}", name=vm.name, limit=limit)
+    if limit := _describe_tightest_limit(cluster, vm, path):
+        return tr("Memory of {name}, which {limit}", name=vm.name, limit=limit)
     return tr("Memory of {name}", name=vm.name)
 
 
-def _name_tightest_limit(cluster: Cluster, vm: VirtualMachine) -> str:
+def _describe_tightest_limit(cluster: Cluster, vm: VirtualMachine, path: MemoryPath) -> str:
     settings = vm.memory.settings
     if not vm.assigned_bytes or rests_on_stand_in(cluster, vm, Input.VM_MEMORY):
         return ""
     if not settings.dynamic:
-        return tr("its static size")
+        return tr("can't grow")
     node = cluster.nodes[vm.owner]
     is_silent = node.unanswered_since_ns is not None
     is_node_unknown = is_silent or is_reserve_unknown(cluster, node) or doubt_on_free_memory(cluster, node.id)
     if is_node_unknown or is_limit_assumed(cluster, vm, settings) or not takes_part(cluster, vm):
         return ""
+    # Other guests may take the memory that is free now.
+    points = min(len(path.assigned_bytes), len(path.node_free_bytes))
+    on_node_bytes = float((path.assigned_bytes[:points] + path.node_free_bytes[:points]).min())
     # Of two equal limits, the first is named.
-    room_bytes = {
-        tr("its maximum"): settings.most_bytes - vm.assigned_bytes,
-        tr("{node}'s memory", node=node.name): max(0, cluster.free_bytes_on(node.id)),
+    limits_bytes = {
+        tr("can grow to its maximum"): settings.most_bytes,
+        tr("can grow until {place} is full", place=node.name): on_node_bytes,
     }
     if file_room := memory_file_room(cluster, vm):
         place, free_bytes = file_room
-        room_bytes[tr("the space on {place}", place=place)] = free_bytes
-    return min(room_bytes, key=room_bytes.__getitem__)
+        limits_bytes[tr("can grow until {place} is full", place=place)] = vm.assigned_bytes + free_bytes
+    return min(limits_bytes, key=limits_bytes.__getitem__)
