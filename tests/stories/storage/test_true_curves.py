@@ -30,7 +30,7 @@ from hvgui.gui.widgets.graph_dialog import SIZE
 from tests.harness.engine.engine_world import NODE1, NODE2
 from tests.harness.engine.storage_labs import LUN2, SAN, VOLUME1, VOLUME2, busy_guest, storage_record
 from tests.harness.inventories.places_with_space import inventory_with, lab_from
-from tests.harness.window.cut_text import cut_painted_texts
+from tests.harness.window.cut_text import cut_painted_texts, cut_texts
 from tests.harness.window.live_dialogs import pause
 from tests.harness.window.migrate_dialog import open_migrate_dialog
 from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
@@ -250,6 +250,25 @@ def test_buttons_keep_their_places_when_space_warns(qtbot, furnished):
     qtbot.waitUntil(lambda: graph.view.name == "volume_free_bytes")
     assert graph.buttons["wait"].x() < graph.buttons["volume_free_bytes"].x()
     assert [card.isChecked() for card in graph.route.cards] == [False] * 3
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", ["copy within a SAN", "copy from a slow SAN", "new disk behind a slow path"])
+def test_narrow_dialog_keeps_its_buttons_and_its_limit(qtbot, furnished, name):
+    dialog = CASES[name].open_dialog(qtbot, furnished(two_sans(**CASES[name].lab)))
+    graph = forecast(qtbot, dialog)
+
+    dialog.resize(790, SIZE.height())
+    qtbot.waitUntil(lambda: graph.width() < 450)
+    dialog.redraw()
+
+    assert cut_texts(graph) == []
+    buttons = [button for button in graph.buttons.values() if button.isVisible()]
+    assert buttons
+    assert all(button.width() >= button.sizeHint().width() for button in buttons)
+    shown = [widget.card for widget in graph.route.cards if widget.isVisible()]
+    assert [card.text for card in shown].count("Limits the speed") == 1
+    assert "As fast as the storage" not in [card.text for card in shown]
 
 
 @pytest.mark.thorough

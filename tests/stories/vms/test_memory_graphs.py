@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 from msgspec.structs import replace
+from PySide6.QtWidgets import QLabel
 
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.results.rating import Rating
@@ -100,3 +101,18 @@ def test_node_with_plenty_has_no_bar_and_the_demand_can_be_hidden_again(qtbot, f
     for is_shown in (True, False):
         graphs.views.demand.click()
         assert graphs.demand_chart.isVisible() is is_shown
+
+
+@pytest.mark.thorough
+def test_form_says_when_a_change_applies_and_keeps_its_controls_in_place(qtbot, furnished):
+    dialog = opened(qtbot, furnished, build_guests(WAVES), 30)
+    note = dialog.findChild(QLabel, "needs the VM off")
+    top = dialog.form.trial.y()
+    assert dialog.graphs.chart.style_of_chart.title == "Memory of VM00, which can grow to its maximum"
+
+    dialog.form.weight.value = 7000
+    qtbot.waitUntil(lambda: note.text() == "This change applies at once, without a restart.")
+    assert dialog.form.trial.y() == top
+
+    dialog.form.startup.value = 2 * GIB
+    qtbot.waitUntil(lambda: note.text().endswith("requires a restart."))

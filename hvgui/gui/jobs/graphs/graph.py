@@ -209,6 +209,8 @@ class JobGraph(QWidget):
             self._top_row.setStretch(1, int(bool(route)))
             self._top_row.setStretch(3, int(not route))
             self._show_buttons(with_button)
+        if route:
+            self.route.fit_into(self.width() - self._button_row.minimumSize().width() - _SPACING)
 
     def _show_buttons(self, views: Sequence[GraphView]) -> None:
         metrics = self.fontMetrics()
@@ -221,6 +223,8 @@ class JobGraph(QWidget):
                 self._button_row.insertWidget(place, button)
             text = metrics.elidedText(titles[place], Qt.TextElideMode.ElideMiddle, title_width)
             button.setText(escape_mnemonic(text))
+            # Beside cards, the titles are as short as they get, so the cards give way.
+            button.setMinimumWidth(button.sizeHint().width() if self.route.shown else _BUTTON_PADDING)
             button.setAccessibleName(view.title)
             button.setToolTip(view.title if text != view.title else "")
         offered = {view.name for view in views}
@@ -255,7 +259,6 @@ class JobGraph(QWidget):
         button = self.buttons[name] = push_button("", f"view {name}", partial(self.select_view, name), self)
         button.setCheckable(True)
         button.setAutoExclusive(True)
-        button.setMinimumWidth(_BUTTON_PADDING)
         return button
 
     def select_view(self, name: str) -> None:

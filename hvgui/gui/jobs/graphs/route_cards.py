@@ -18,6 +18,7 @@ from hvgui.gui.widgets.controls import Label, hbox
 
 _MAX_CARDS = 3
 _PADDING = 8
+_SPACING = 4
 _RADIUS = 6
 _BAR_HEIGHT = 4
 _USUAL_WIDTH = 132
@@ -91,7 +92,9 @@ class RouteCards(QWidget):
         self.cards = [DeviceCard(self) for _ in range(_MAX_CARDS)]
         self._arrows = [Label("→", self, tone=Ink.MUTED) for _ in range(_MAX_CARDS - 1)]
         self.shown: Sequence[RouteCard] = ()
-        row = hbox(self.cards[0], spacing=4)
+        self._room_width: int | None = None
+        """What the shown cards were fitted into."""
+        row = hbox(self.cards[0], spacing=_SPACING)
         row.setContentsMargins(0, 0, 0, 0)
         for arrow, card in zip(self._arrows, self.cards[1:], strict=True):
             row.addWidget(arrow)
@@ -106,13 +109,24 @@ class RouteCards(QWidget):
         if route != self.shown:
             self.shown = route
             self.setVisible(bool(route))
-            for place, widget in enumerate(self.cards):
-                widget.setVisible(place < len(route))
-            for place, arrow in enumerate(self._arrows, 1):
-                arrow.setVisible(place < len(route))
+            self._room_width = None
         for widget, card in zip(self.cards, route, strict=False):
             widget.show_card(card)
             widget.setChecked(bool(card.view) and card.view == selected_view)
+
+    def fit_into(self, room_width: int) -> None:
+        """Leave out a card that has no graph and isn't the limit, if the others would be cut off beside it."""
+        if room_width == self._room_width:
+            return
+        self._room_width = room_width
+        widgets = self.cards[: len(self.shown)]
+        arrows_width = (len(widgets) - 1) * (self._arrows[0].sizeHint().width() + 2 * _SPACING)
+        if sum(widget.sizeHint().width() for widget in widgets) + arrows_width > room_width:
+            widgets = [widget for widget in widgets if widget.card.view or widget.card.is_limit] or widgets
+        for widget in self.cards:
+            widget.setVisible(widget in widgets)
+        for arrow, widget in zip(self._arrows, self.cards[1:], strict=True):
+            arrow.setVisible(widget in widgets[1:])
 
     def _choose(self, widget: DeviceCard) -> None:
         if widget.card.view:

@@ -48,6 +48,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
 
     def draw(self) -> None:
         self.graphs.redraw()
+        self.form.show_restart_note()
         if self.job.backend.is_simulated:
             self.form.trial.refresh()
 

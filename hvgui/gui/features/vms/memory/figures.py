@@ -102,7 +102,7 @@ def _sizes_after_change(outlook: MemoryOutlook) -> _Sizes | None:
     highest = highest._replace(demand_bytes=peak.size_bytes)
     if is_day_in_fast_motion(peak.curve):
         # Such a peak is over before the memory has reached its target.
-        highest = highest._replace(label="assigned at most")
+        highest = highest._replace(label="at later peaks")
     return _sizes_at_target(outlook, highest, settings) or _held_back(path)
 
 

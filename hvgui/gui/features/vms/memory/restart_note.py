@@ -19,15 +19,21 @@ class RestartNote(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        lock = ToneIcon(self, "lock", pixels=16)
+        self._lock = ToneIcon(self, "lock", pixels=16)
         self._label = WrappedLabel(tone=Ink.MUTED, name="needs the VM off")
-        self.setLayout(hbox(vbox(lock, spring()), (vbox(self._label, spring()), 1), margins=0, spacing=6))
+        self.setLayout(hbox(vbox(self._lock, spring()), (vbox(self._label, spring()), 1), margins=0, spacing=6))
         self.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
 
-    def show_note(self, cluster: Cluster, vm: VirtualMachine) -> None:
-        """Show the note for a VM. One that is off has none."""
+    def show_note(self, cluster: Cluster, vm: VirtualMachine, *, applies_at_once: bool) -> None:
+        """Show the note for a VM. One that is off has none. `applies_at_once`: the draft needs no restart."""
         note = _restart_note(cluster, vm)
-        self._label.setText(note)
+        if note and applies_at_once:
+            note = tr("This change applies at once, without a restart.")
+        if note != self._label.text():
+            # The controls below stay where they are while the user types.
+            self.setMinimumHeight(self.height() if applies_at_once and self.isVisible() else 0)
+            self._label.setText(note)
+            self._lock.setVisible(not applies_at_once)
         self.setVisible(bool(note))
 
 
