@@ -142,6 +142,8 @@ class Cluster:
         "_tasks_on",
         "_vcpus_on",
         "_vms_by_class",
+        "_dynamic_vms",
+        "unclustered_vms",
         "_vms_by_host_name",
         "_vms_on",
         "_waiting_for_memory",
@@ -225,6 +227,9 @@ class Cluster:
         """Both have the fields of `Occupancy`. Plain tuples are quicker to make, which every move does."""
         self._reserved_percent_on: dict[NodeId, int] = {}
         self._vms_by_class: dict[str, frozenset[VmId]] = {}
+        self._dynamic_vms: dict[VmId, None] = {}
+        self.unclustered_vms: dict[VmId, None] = {}
+        """The VMs that aren't highly available."""
         self._surplus_on: dict[NodeId, frozenset[VmId]] = {}
         """Only has the nodes on which a VM has a surplus."""
         self._tasks_of: dict[VmId, list[Task]] = {}
@@ -384,6 +389,8 @@ class Cluster:
         self._count_vm(record, -1)
         self._count_claims(record, -1)
         self._count_classes(record, -1)
+        self._dynamic_vms.pop(vm, None)
+        self.unclustered_vms.pop(vm, None)
         self._count_surplus(record, -1)
         self._on_storage.count_vm(record, None)
         self._copies.count(record, None)
@@ -492,8 +499,10 @@ class Cluster:
             self.load_changes += 1
         if before is None or _may_change_doubts(before, vm):
             self.doubt_changes += 1
+            _set_member(self.unclustered_vms, vm.id, is_member=not vm.highly_available)
         if before is None or before.memory is not vm.memory or before.vcpus != vm.vcpus:
             self.size_changes += 1
+            _set_member(self._dynamic_vms, vm.id, is_member=vm.memory.settings.dynamic)
         if before is None or before.guest is not vm.guest or before.guid != vm.guid:
             self._copies.count(before, vm)
         if before is None or before.adapters is not vm.adapters:
@@ -783,6 +792,10 @@ class Cluster:
         """Return the VMs that have an anti-affinity class."""
         return self._vms_by_class.get(name, frozenset())
 
+    def dynamic_vms_on(self, node: NodeId) -> Iterator[VirtualMachine]:
+        """Return the VMs of a node that have Dynamic Memory enabled, in no particular order."""
+        return map(self.vms.__getitem__, self._vms_on.get(node, {}).keys() & self._dynamic_vms.keys())
+
     def vms_with_surplus_on(self, node: NodeId) -> frozenset[VmId]:
         """Return the VMs of a node that have a surplus of Dynamic Memory."""
         return self._surplus_on.get(node, frozenset())
@@ -874,6 +887,13 @@ class Cluster:
 def _occupy(sums: dict[NodeId, tuple[int, int]], node: NodeId, vm: VirtualMachine, sign: int) -> None:
     vm_count, vcpus = sums.get(node, (0, 0))
     sums[node] = (vm_count + sign, vcpus + sign * vm.vcpus)
+
+
+def _set_member(vms: dict[VmId, None], vm: VmId, *, is_member: bool) -> None:
+    if is_member:
+        vms[vm] = None
+    else:
+        vms.pop(vm, None)
 
 
 def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:

@@ -8,10 +8,12 @@ import numpy as np
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.results.slow_disks import format_wait
 from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.cluster.values.units import NANOSECONDS, parse_bytes, parse_duration
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.simulation.named_requests import requests_named
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import cluster_of
@@ -21,7 +23,6 @@ pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
 VM = "APP02"
 UP, SAME, DOWN = 1, 0, -1
 _IN_SENTENCES = {
-    "wait": r"an estimated [\d.,]+ to ([\d.,]+ ms)",
     "restart": r"(?:for|takes) (about \d[^.]*)",
 }
 
@@ -112,6 +113,10 @@ def read_figures(user, dialog):
     for label, pattern in _IN_SENTENCES.items():
         if match := re.search(pattern, text.replace("\N{NO-BREAK SPACE}", " ")):
             figures[label] = match[1]
+    # The answer only gives the wait if it's noticeable, but the view Latency always has it.
+    graph = dialog.findChild(JobGraph)
+    if view := next((view for view in graph._views if view.name == "wait"), None) if graph else None:
+        figures["wait"] = format_wait(max(np.nanmax(curve.forecast[1], initial=0.0) for curve in view.curves()))
     return figures
 
 

@@ -26,7 +26,6 @@ can only start on their own node.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import chain
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.events import Level
@@ -308,6 +307,7 @@ class _Chances:
 
 def _unclustered_on(world: World, nodes: Iterable[NodeId]) -> dict[VmId, None]:
     """Return the failed VMs on these nodes that aren't clustered. They can also start on a node that isn't a member."""
-    cluster, failed = world.cluster, world.failed_vms
-    on_nodes = chain.from_iterable(map(cluster.vms_on, nodes))
-    return {vm: None for vm in on_nodes if vm in failed and not cluster.vms[vm].highly_available}
+    cluster = world.cluster
+    owners = set(nodes)
+    failed = world.failed_vms.keys() & cluster.unclustered_vms.keys()
+    return {vm: None for vm in sorted(failed) if cluster.vms[vm].owner in owners}

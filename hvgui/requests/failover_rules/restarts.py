@@ -154,6 +154,8 @@ class _FailoverOnCopy:
         """The waiting VMs that are to be tried in the next round of placement."""
         self._freed: dict[NodeId, None] = {}
         """The nodes that have gained room since the last round."""
+        self._with_new_guests: dict[NodeId, None] = {}
+        """The nodes on which a boot has ended since then. Its VM can only give up memory."""
         self._preempted: dict[VmId, VmId] = {}
         self._set_of = {vm: group_set for group_set in cluster.group_sets.sets for vm in group_set.vms}
         self._started_seconds: dict[VmId, tuple[float, float]] = {}
@@ -163,6 +165,8 @@ class _FailoverOnCopy:
         """The VMs that wait because their node is starting as many as it may."""
         self._without_space: dict[VmId, None] = {}
         """The VMs that have found no room for their memory file."""
+        self._lacking_memory: dict[VmId, None] = {}
+        """The VMs that a node has refused for lack of memory."""
         self._saved_files: dict[VmId, Counter[StoragePlace]] = {}
         """The space that the VMs which give way have taken for their state, until they run again."""
         self._held_back: dict[VmId, None] = {}
@@ -270,6 +274,9 @@ class _FailoverOnCopy:
     # One round of placement
 
     def _place_waiting(self) -> None:
+        if self._with_new_guests and (self._freed or self._unexamined or self._does_any_vm_lack_memory()):
+            self._freed |= self._with_new_guests
+        self._with_new_guests = {}
         if not (self._waiting and (self._unexamined or self._freed)):
             self._freed = {}
             return
@@ -293,6 +300,10 @@ class _FailoverOnCopy:
                 seen.update(member.id for member in group)
                 self._place_group(group, rooms, saving)
 
+    def _does_any_vm_lack_memory(self) -> bool:
+        """Boots end one after the other, so trying all waiting VMs after each would take quadratic time."""
+        return bool(self._lacking_memory.keys() & self._waiting.keys())
+
     def _place_group(self, group: Sequence[VirtualMachine], rooms: Rooms, saving: RoomMaking) -> None:
         """Restart VMs that need the same node, or let them wait. The engine's `failover` does the same."""
         cluster = self._cluster
@@ -313,6 +324,7 @@ class _FailoverOnCopy:
             starting, placement = largest_part(cluster, starting, placement, (), rooms)
             for vm in ranked[len(starting) :]:
                 self._result.offline[vm.id] = reason_for(vm, group_placement)
+                self._note_lack_of_memory(vm, self._result.offline[vm.id])
         for vm in starting:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
@@ -332,6 +344,7 @@ class _FailoverOnCopy:
     def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, saving: RoomMaking | None) -> None:
         if why.code is OfflineCode.VOLUME_FULL:
             self._without_space[vm.id] = None
+        self._note_lack_of_memory(vm, why)
         outcome = RoomOutcome.NO_ROOM
         if saving is not None:
             outcome = saving.help_with(vm, why, may_fail_over=not has_no_failover_left(self._cluster, vm))
@@ -341,6 +354,10 @@ class _FailoverOnCopy:
             self._result.offline[vm.id] = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
         else:
             self._result.offline[vm.id] = why
+
+    def _note_lack_of_memory(self, vm: VirtualMachine, why: WhyOffline) -> None:
+        if why.lacks_memory:
+            self._lacking_memory[vm.id] = None
 
     def _leave_failed(self, vm: VirtualMachine) -> None:
         self._give_up(replace(vm, is_failed=True), _why_no_failover(vm))
@@ -466,11 +483,12 @@ class _FailoverOnCopy:
         self._schedule(seconds, self._run, vm.id)
 
     def _run(self, vm: VirtualMachine) -> None:
-        self._end_task(replace(vm, state=VmState.RUNNING))
+        self._end_task(replace(vm, state=VmState.RUNNING), self._with_new_guests)
         if _is_adjusting(vm, has_booted=True):
             self._adjusting[vm.id] = None
         for file_place, size_bytes in self._saved_files.pop(vm.id, {}).items():
             put_used_bytes(self._cluster, file_place, -size_bytes)
+            self._freed[vm.owner] = None
         self._booting_on[vm.owner].discard(vm.id)
         queued = self._queued_on[vm.owner]
         if queued:
@@ -478,11 +496,11 @@ class _FailoverOnCopy:
             del queued[first]
             self._arrive(self._cluster.vms[first])
 
-    def _end_task(self, vm: VirtualMachine) -> None:
+    def _end_task(self, vm: VirtualMachine, changed_nodes: dict[NodeId, None]) -> None:
         task = self._task_of(vm)
         self._cluster.end_task(task.id)
         self._cluster.put(replace(vm, task=None))
-        self._freed[task.source] = self._freed[task.target] = None
+        changed_nodes[task.source] = changed_nodes[task.target] = None
 
     def _begin_saves(self, vms: Sequence[VirtualMachine]) -> None:
         for vm in vms:
@@ -508,7 +526,7 @@ class _FailoverOnCopy:
     def _end_save(self, vm: VirtualMachine) -> None:
         saved = replace(vm, state=VmState.SAVED, assigned_bytes=0, saved_bytes=vm.assigned_bytes, starts_again=True)
         saved = replace(saved, surplus=None)
-        self._end_task(saved)
+        self._end_task(saved, self._freed)
         waiting = self._preempted.pop(vm.id)
         if waiting not in self._preempted.values():
             self._unexamined[waiting] = None

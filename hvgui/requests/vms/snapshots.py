@@ -440,8 +440,10 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         snapshot = by_id(vm.snapshots)[self.snapshot]
+        of_new_checkpoint: tuple[Problem, ...] = ()
         if self.takes_first:
-            yield from TakeSnapshot(self.vm, self.name).problems_of(cluster, vm)
+            of_new_checkpoint = tuple(TakeSnapshot(self.vm, self.name).problems_of(cluster, vm))
+            yield from of_new_checkpoint
         elif vm.state not in _CAN_APPLY_STATES:
             yield Problem(
                 "wrong-state",
@@ -452,9 +454,9 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         else:
             yield from _access_problems(cluster, vm, vm.disks)
         yield from _snapshot_access_problems(cluster, vm, snapshot)
-        yield from restore_room_problems(
-            cluster, vm, snapshot, memory_to_keep(vm, cluster) if self.takes_first else None
-        )
+        if not any(problem.code == "no-room" for problem in of_new_checkpoint):
+            new_checkpoint_bytes = memory_to_keep(vm, cluster) if self.takes_first else None
+            yield from restore_room_problems(cluster, vm, snapshot, new_checkpoint_bytes)
         yield from backup_base_warnings(vm, keeps_state=self.takes_first)
         if self.takes_first:
             yield from save_before_apply_warnings(cluster, vm, _new_checkpoint_bytes(cluster, vm))

@@ -169,7 +169,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         lambda: cluster_of(guest(0, 0, 20), guest(1, 1, 8), guest(2, 1, 8), nodes=2),
         {"nodes": (0,)},
         FindingKind.DOWNTIME,
-        r"NODE2 has 14 GB of memory available and it needs 20 GB.* to 00:\d\d\. Free [^,]*\.$",
+        r"NODE2 has 14 GB of memory available and it needs 20 GB.* to 00:\d\d\. .* assumed\. Free [^,]*\.$",
         [],
     ),
     "drain fails": (

@@ -75,7 +75,7 @@ def test_files_tab_follows_a_volume_that_holds_all_vms(qtbot: QtBot, app: Applic
     ("ref", "tab", "kind", "method"),
     [
         (_VOLUME, "table files", RecordTable, "_may_rearrange"),
-        (_VOLUME, "", VolumeTab, "_animate"),
+        (_VOLUME, "", VolumeTab, "_show_reach"),
         (_VM, "summary", SummaryTab, "show_ref"),
     ],
 )

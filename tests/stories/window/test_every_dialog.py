@@ -99,7 +99,10 @@ def _check_dialogs(
             count += 1
             opening_width = dialog.width()
             if isinstance(dialog, ConfirmStep):
-                followed.read(1)  # Its forecast waits for a fresh reading.
+                # Its forecast waits for a reading that begins after it has asked.
+                qtbot.waitUntil(lambda dialog=dialog: not dialog._typing.isActive())
+                followed.session.work()
+                followed.read(1)
             # Otherwise the speed of the machine would decide whether a dialog is seen with its answer.
             wait_for_all_work(qtbot, app, dialog)
             if dialog.width() > opening_width:
