@@ -12,6 +12,8 @@ import pytest
 
 IGNORED_QT_MESSAGES = re.compile(
     r"^This plugin does not support (propagateSizeHints\(\)|raise\(\)|grabbing the keyboard)$"
+    # Windows has few precise timers, and each new drop-down list briefly takes one for its size.
+    r"|^QEventDispatcherWin32Private::registerTimer: Failed to create a precise timer .* downgrading to a coarse one"
 )
 
 
