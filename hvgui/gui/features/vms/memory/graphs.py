@@ -87,7 +87,7 @@ class MemoryGraphs(QWidget):
         self.node_bar = CapacityBar("node memory")
         self._available = Label(role="strong", name="node memory available")
         self._beside_node = QWidget()
-        caption = Label(tr("Available now"), tone=Ink.MUTED)
+        caption = Label(tr("Free now"), tone=Ink.MUTED)
         self._beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
         self.chart.put_beside(self.gauge)
         self.node_chart.put_beside(self._beside_node)
