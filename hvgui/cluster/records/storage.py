@@ -399,6 +399,13 @@ class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         """Return whether the guest can store files on the disk: it is online and has a formatted volume."""
         return self.online and any(part.file_system for part in self.partitions)
 
+    @property
+    def is_empty(self) -> bool:
+        """Return whether the disk is known to hold nothing but what formatting has written."""
+        if self.is_assumed:
+            return False
+        return all(part.used_bytes <= metadata_bytes(part.size_bytes) for part in self.partitions)
+
     def unallocated_bytes(self, size_bytes: int) -> int:
         """Return how much of the disk is free for another partition. 0 if it isn't initialized."""
         if self.style is None:

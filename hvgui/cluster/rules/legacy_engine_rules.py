@@ -73,5 +73,15 @@ def hands_out_space_twice(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 11)
 
 
+def boots_carry_full_load(cluster: Cluster) -> bool:
+    """Return whether a guest has its application's load while it boots, as it did up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
+def empty_disks_take_traffic(cluster: Cluster) -> bool:
+    """Return whether a disk gets its share of a guest's traffic once it's formatted, as it did up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

@@ -101,7 +101,7 @@ def _quiet_growth(world: World, bytes_per_second: Column) -> QuietGrowth | None:
     cluster = world.cluster
     if cluster.has_snapshots and any(map(rewrites, running_vms(world))):
         return None
-    (rows,) = (np.maximum.reduce(bytes_per_second) * world.guests.running).nonzero()
+    (rows,) = (np.maximum.reduce(bytes_per_second) * world.guests.serving).nonzero()
     writers = [cluster.vms[row] for row in rows.tolist()]
     files_of = [growing_disks(vm) for vm in writers]
     written = bytes_per_second.take(rows, axis=1) * float(BOOKED_EVERY_SECONDS)

@@ -5,7 +5,7 @@ While a VM migrates, the work of skipped seconds is added up afterward, from the
 Caches: the terms of sharing with their settings, whether all guests have room throughout a block of demands, and the
 VMs of each node.
 Stale when: a method of `Guests` changes a column, or `Cluster.load_changes` has moved on. A postponed second keeps the
-terms that it began with.
+terms that it began with. While guests boot, no terms are kept, because a boot's load depends on many records.
 Compared with `Guests` in: tests/engine/shortcuts/test_fast_world.py.
 """
 
@@ -70,7 +70,7 @@ class FastGuests(Guests):
     def _work_until(self, tick: int, cluster: Cluster, seed: int) -> None:
         """Go through seconds in which only the demands change. Their work is added in order, so it's rounded alike."""
         curves = self.demands.curves(Use.CPU, cluster)
-        terms = self._known_terms(curves)
+        terms = self._known_terms(curves, cluster)
         work = self.work.copy()
         pace = self.pace
         while self.tick < tick:
@@ -86,15 +86,15 @@ class FastGuests(Guests):
 
     def _share_processors(self, cluster: Cluster, seed: int) -> None:
         curves = self.demands.curves(Use.CPU, cluster)
-        self._postponed = (self._known_terms(curves), curves, seed)
+        self._postponed = (self._known_terms(curves, cluster), curves, seed)
 
-    def _known_terms(self, curves: Curves) -> SharingTerms:
+    def _known_terms(self, curves: Curves, cluster: Cluster) -> SharingTerms:
         if self._terms_curves is not curves:
             self._terms_curves = curves
             self._terms = None
             self._settings = None
-        if self._terms is None:
-            self._terms = self._sharing_terms(curves)
+        if self._terms is None or self._terms.boot_processors is not None:
+            self._terms = self._sharing_terms(curves, cluster)
         return self._terms
 
     def _sharing_settings(self, curves: Curves) -> SharingSettings:
@@ -107,7 +107,7 @@ class FastGuests(Guests):
 
     def shares_of(self, demand: Column, cluster: Cluster) -> Column:
         """Return what `delivered` will be in seconds with these demands (row: second), if nothing else changes."""
-        return self._known_terms(self.demands.curves(Use.CPU, cluster)).share_many(demand)
+        return self._known_terms(self.demands.curves(Use.CPU, cluster), cluster).share_many(demand)
 
     def _catch_up(self, terms: SharingTerms, curves: Curves, seed: int) -> None:
         self._postponed = None
@@ -155,7 +155,8 @@ class FastGuests(Guests):
 
     def wanted_now(self, use: Use, cluster: Cluster, seed: int) -> Column:
         tick = max(0, self.tick)
-        return self.demands.block(self.demands.curves(use, cluster), tick, seed).at(tick)
+        demand = self.demands.block(self.demands.curves(use, cluster), tick, seed).at(tick)
+        return self._with_boots(use, demand, cluster)
 
     def curve_values_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
         # The cluster's balancer looks back at even intervals, which is one block read backward.
@@ -187,6 +188,10 @@ class FastGuests(Guests):
             self._known_vms_on.pop(former_owner, None)
             self._known_vms_on.pop(vm.owner, None)
         super().update_state(vm, stands_still=stands_still)
+
+    def update_boot(self, cluster: Cluster, vm: VirtualMachine) -> None:
+        self._terms = None
+        super().update_boot(cluster, vm)
 
     def update_nodes(self, cluster: Cluster) -> None:
         self._terms = self._settings = None

@@ -113,7 +113,9 @@ def basis_of(world: World) -> tuple[int | bytes, ...]:
     cluster, guests = world.cluster, world.guests
     has_memory = guests.assigned_bytes > 0.0
     settings = (world.memory.startup, world.memory.has_dynamic_memory, own_loads(cluster))
-    columns = (guests.owner, guests.running, guests.vcpus, has_memory, guests.with_drivers, *settings)
+    columns = [guests.owner, guests.running, guests.vcpus, has_memory, guests.with_drivers, *settings]
+    if guests.has_boots:
+        columns += [guests.is_booting, *guests.boot_loads(cluster)]
     numbers = (cluster.load_changes, world.random_key, node_rows(cluster), cluster.load_watch.sample_seconds)
     return *numbers, *(column.tobytes() for column in columns)
 

@@ -10,6 +10,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, LunUse, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.results.metrics import disks_in_use
+from hvgui.cluster.rules.legacy_engine_rules import empty_disks_take_traffic
 from hvgui.cluster.rules.storage.storage_access import (
     Access,
     is_open_to_all,
@@ -55,7 +56,12 @@ class LayoutReader:
 
 def read_guest_disks(cluster: Cluster) -> GuestDisks:
     """Return which guest uses which LUN."""
-    entries = [(vm.id, lun, share) for vm in cluster.vms.values() for lun, share in _shares_by_lun(cluster, vm.disks)]
+    with_empty = empty_disks_take_traffic(cluster)
+    entries = [
+        (vm.id, lun, share)
+        for vm in cluster.vms.values()
+        for lun, share in _shares_by_lun(cluster, disks_in_use(vm.disks, with_empty=with_empty))
+    ]
     bytes_per_io = np.zeros(cluster.vm_rows)
     bytes_per_io[list(cluster.vms)] = [vm.load.disk_bytes_per_io for vm in cluster.vms.values()]
     return GuestDisks(
@@ -67,9 +73,8 @@ def read_guest_disks(cluster: Cluster) -> GuestDisks:
     )
 
 
-def _shares_by_lun(cluster: Cluster, disks: tuple[VirtualDisk, ...]) -> list[tuple[LunId, float]]:
+def _shares_by_lun(cluster: Cluster, used: list[VirtualDisk]) -> list[tuple[LunId, float]]:
     """Return the share of a guest's access that goes to each LUN. It's distributed evenly over the disks in use."""
-    used = disks_in_use(disks)
     if len(used) == 1 and used[0].volume is not None:  # most VMs
         return [(cluster.volumes[used[0].volume].lun, 1.0)]
     count: dict[LunId, int] = {}

@@ -11,8 +11,11 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.cluster.records.vm_settings import LoadCurve
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.legacy_engine_rules import boots_carry_full_load
+from hvgui.cluster.rules.vms.boots import boot_processors
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.state.guests import is_executing
 
 if TYPE_CHECKING:
@@ -31,14 +34,22 @@ class EarlierLoad(msgspec.Struct, frozen=True, gc=False, array_like=True):
     running_vcpus: int
     """0: it didn't run."""
     curve: LoadCurve | None = None
-    """None: the change kept the curve. A recorded one is too large to be saved with every move."""
+    """None: the change kept the curve. A recorded one is too large to be saved with every move. A boot counts
+    as a level curve."""
 
 
 def note_load_change(world: World, before: VirtualMachine, after: VirtualMachine | None) -> None:
     """Remember a guest's place and load if a new record changes them. `after` is None for a VM that is deleted."""
     running_vcpus = _running_vcpus(before)
     curve: LoadCurve | None = before.load.cpu
-    if after is not None and after.load.cpu == curve:
+    was_booting = before.state is VmState.STARTING
+    is_booting = after is not None and after.state is VmState.STARTING
+    if (was_booting or is_booting) and not boots_carry_full_load(world.cluster):
+        if was_booting and is_booting:
+            return
+        if was_booting:
+            curve = _curve_of_boot(world, before)
+    elif after is not None and after.load.cpu == curve:
         curve = None
         if running_vcpus == _running_vcpus(after) and (before.owner == after.owner or not running_vcpus):
             return
@@ -52,6 +63,12 @@ def note_load_change(world: World, before: VirtualMachine, after: VirtualMachine
         entry = msgspec.structs.replace(earlier[-1], curve=earlier[-1].curve or curve)
         earlier = earlier[:-1]
     world.earlier_loads[before.id] = (*earlier, entry)
+
+
+def _curve_of_boot(world: World, vm: VirtualMachine) -> LoadCurve:
+    """Return the average load of a boot that ends now."""
+    seconds = 0.0 if vm.started_ns is None else in_seconds(world.now_ns - vm.started_ns)
+    return LoadCurve(level=boot_processors(world.cluster, vm, seconds) / vm.vcpus)
 
 
 def _running_vcpus(vm: VirtualMachine) -> int:

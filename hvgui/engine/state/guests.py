@@ -6,6 +6,9 @@ the next second on.
 
 A guest that gets less than its usual load works more slowly, and so it also changes its memory more slowly. That is why
 live migrations measure time in seconds of `work`.
+
+A guest that boots has none of its application's load, except for memory. It has the processors and the disk operations
+that `rules/vms/boots.py` grants it instead. Its load curves stay as they are, because demands are cached by curve.
 """
 
 from __future__ import annotations
@@ -20,12 +23,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import processor_capacity, processor_overhead
+from hvgui.cluster.rules.legacy_engine_rules import boots_carry_full_load
+from hvgui.cluster.rules.vms.boots import boot_pace_on_node, boot_pace_on_san, boot_san
 from hvgui.cluster.rules.vms.guests import (
     MAX_EMULATED_IOPS,
     MAX_EMULATED_NETWORK_BYTES_PER_SECOND,
     emulation_processors,
 )
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.physics.balloon import Column, Rows
 from hvgui.engine.physics.guest_load import (
@@ -48,6 +53,7 @@ _CURVE_OF = {
 }
 _RUNNING_STATES = (VmState.RUNNING.value, VmState.STARTING.value, VmState.STOPPING.value)
 """Values instead of members, which are slower to compare."""
+_NO_SAN = -1
 
 
 class SharingSettings(NamedTuple):
@@ -70,6 +76,9 @@ class SharingTerms(NamedTuple):
 
     owner: Rows
     running_vcpus: Column
+    """0 for a guest that boots."""
+    boot_processors: Column | None
+    """None: no guest boots."""
     usual_processors: Column
     pace_without_load: Column | None
     """The pace of a VM whose usual load is 0: it works as long as it runs. None: there is no such VM."""
@@ -84,7 +93,9 @@ class SharingTerms(NamedTuple):
         """Return how many logical processors each VM asks for, given its demand as a share of its virtual ones."""
         if self.limit is not None:
             demand = np.minimum(demand, self.limit)
-        return demand * self.running_vcpus
+        if self.boot_processors is None:
+            return demand * self.running_vcpus
+        return demand * self.running_vcpus + self.boot_processors
 
     def share(self, demand: Column) -> Column:
         """Return how many logical processors each VM gets."""
@@ -119,6 +130,8 @@ class Guests(VmColumns):
     owner: Rows
     running: Column
     """1 while its processors run, otherwise 0, so that a demand can be multiplied by it."""
+    is_booting: NDArray[np.bool_]
+    _boot_san: Rows
     vcpus: Column
     assigned_bytes: Column
     with_drivers: NDArray[np.bool_]
@@ -131,6 +144,8 @@ class Guests(VmColumns):
     EMPTY_ROW: ClassVar = {
         "owner": 0,
         "running": 0.0,
+        "is_booting": False,
+        "_boot_san": _NO_SAN,
         "vcpus": 0.0,
         "assigned_bytes": 0.0,
         "with_drivers": True,
@@ -143,6 +158,7 @@ class Guests(VmColumns):
     def __init__(self, cluster: Cluster) -> None:
         rows = cluster.vm_rows
         super().__init__(rows)
+        self.has_boots = False
         self.tick = -1
         """The whole second whose shares apply."""
         # These arrays, and those by node, are replaced instead of changed. Copies can therefore share them.
@@ -155,6 +171,8 @@ class Guests(VmColumns):
         self.update_nodes(cluster)
         for vm in cluster.vms.values():
             self.update_vm(vm)
+            if vm.state is VmState.STARTING:
+                self.update_boot(cluster, vm)
 
     # One second
 
@@ -166,14 +184,20 @@ class Guests(VmColumns):
 
     def _share_processors(self, cluster: Cluster, seed: int) -> None:
         curves = self._curves(Use.CPU, cluster)
-        terms = self._sharing_terms(curves)
+        terms = self._sharing_terms(curves, cluster)
         (demand,) = demand_in(curves, range(self.tick, self.tick + 1), seed)
         self._delivered = terms.share(demand)
         self._pace = terms.pace(self._delivered)
 
-    def _sharing_terms(self, curves: Curves) -> SharingTerms:
+    def _sharing_terms(self, curves: Curves, cluster: Cluster) -> SharingTerms:
         settings = self._sharing_settings(curves)
         running_vcpus = self.vcpus * self.running
+        boot_processors = None
+        if self.has_boots:
+            rows = self.is_booting.nonzero()[0]
+            boot_processors = np.zeros(len(running_vcpus))
+            boot_processors[rows] = self._boot_demand(Use.CPU, rows, cluster) * running_vcpus[rows]
+            running_vcpus[rows] = 0.0
         # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
         left = self._capacities - np.minimum(self.own_processors + self._mean_host_loads, settings.half_capacities)
         if settings.some_are_emulated:
@@ -182,8 +206,16 @@ class Guests(VmColumns):
         if settings.some_have_claims:
             claims = Claims(self._weight.copy(), self._reserve * self.vcpus * self.running)
         pace_without_load = self.running.copy() if settings.some_are_idle else None
-        usual = settings.usual_processors
-        return SharingTerms(self.owner.copy(), running_vcpus, usual, pace_without_load, settings.limit, claims, left)
+        return SharingTerms(
+            owner=self.owner.copy(),
+            running_vcpus=running_vcpus,
+            boot_processors=boot_processors,
+            usual_processors=settings.usual_processors,
+            pace_without_load=pace_without_load,
+            limit=settings.limit,
+            claims=claims,
+            left_for_guests=left,
+        )
 
     def _sharing_settings(self, curves: Curves) -> SharingSettings:
         usual = curves.usual * self.vcpus
@@ -216,7 +248,7 @@ class Guests(VmColumns):
         vms = self._vms_on(node)
         used = self.delivered[vms]
         if self._may_emulate():
-            used += self._emulation_processors[vms] * self.running[vms]
+            used += self._emulation_processors[vms] * self.running[vms] * ~self.is_booting[vms]
         own = self.own_processors.item(node) + self.host_loads_at(max(0, self.tick)).item(node)
         return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + own))
 
@@ -233,7 +265,49 @@ class Guests(VmColumns):
         """Return False if it's known that no VM has emulated devices."""
         return True
 
-    # Demand: a pure function of a VM's load curves, its ID, the seed and the second
+    # Boots
+
+    @property
+    def serving(self) -> Column:
+        """Return 1 for each guest whose application runs, and 0 for the others."""
+        if not self.has_boots:
+            return self.running
+        return np.where(self.is_booting, 0.0, self.running)
+
+    def boot_loads(self, cluster: Cluster) -> tuple[Column, Column]:
+        """Return the processor demand and the disk operations of the guests that boot."""
+        rows = self.is_booting.nonzero()[0]
+        return self._boot_demand(Use.CPU, rows, cluster), self._boot_demand(Use.DISK, rows, cluster)
+
+    def _with_boots(self, use: Use, demand: Column, cluster: Cluster) -> Column:
+        """Return the applications' demand, with that of its boot for each guest that boots. Its last axis is by VM."""
+        if use is Use.MEMORY or not self.has_boots:
+            return demand
+        rows = self.is_booting.nonzero()[0]
+        demand = demand.copy()
+        demand[..., rows] = self._boot_demand(use, rows, cluster)
+        return demand
+
+    def _boot_demand(self, use: Use, rows: Rows, cluster: Cluster) -> Column:
+        """Return what some booting guests are granted, in the unit of their load curves."""
+        rules = cluster.profile.failures
+        if use is Use.DISK:
+            return rules.boot_iops * self._boot_paces(rows, cluster)
+        if use is Use.CPU:
+            processors = rules.boot_processors * self._boot_paces(rows, cluster)
+            return np.minimum(processors / self.vcpus[rows], self._limit[rows])
+        return np.zeros(len(rows))
+
+    def _boot_paces(self, rows: Rows, cluster: Cluster) -> Column:
+        """Return the share of a lone boot's load that each of these boots has. The busier of its devices decides."""
+        nodes = self.owner[rows].tolist()
+        sans = self._boot_san[rows].tolist()
+        on_node = {node: boot_pace_on_node(cluster, NodeId(node)) for node in set(nodes)}
+        on_san = {san: 1.0 if san == _NO_SAN else boot_pace_on_san(cluster, SanId(san)) for san in set(sans)}
+        paces: Column = np.minimum([on_node[node] for node in nodes], [on_san[san] for san in sans])
+        return paces
+
+    # Demand. That of an application is a pure function of its load curves, the VM's ID, the seed and the second.
 
     def wanted_now(self, use: Use, cluster: Cluster, seed: int) -> Column:
         """Return the demand of all VMs in the present second."""
@@ -243,6 +317,10 @@ class Guests(VmColumns):
 
     def wanted_in(self, use: Use, ticks: range, cluster: Cluster, seed: int) -> Column:
         """Return the demand at evenly spaced seconds, with a row for each second and a column for each VM."""
+        return self._with_boots(use, self.application_demand_in(use, ticks, cluster, seed), cluster)
+
+    def application_demand_in(self, use: Use, ticks: range, cluster: Cluster, seed: int) -> Column:
+        """Return what `wanted_in` would if no guest were booting."""
         return demand_in(self._curves(use, cluster), ticks, seed)
 
     def curve_values_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
@@ -262,7 +340,7 @@ class Guests(VmColumns):
     @property
     def emulation(self) -> Column:
         """Return how many processors emulating the devices of each VM takes."""
-        return self._emulation_processors * self.running
+        return self._emulation_processors * self.serving
 
     @property
     def most_iops(self) -> Column:
@@ -302,6 +380,14 @@ class Guests(VmColumns):
         self.owner[vm.id] = vm.owner
         self.running[vm.id] = 1.0 if is_executing(vm) and not stands_still else 0.0
         self.assigned_bytes[vm.id] = vm.assigned_bytes
+
+    def update_boot(self, cluster: Cluster, vm: VirtualMachine) -> None:
+        """Read whether a VM boots, and from which SAN."""
+        is_booting = vm.state is VmState.STARTING and not boots_carry_full_load(cluster)
+        san = boot_san(cluster, vm) if is_booting else None
+        self.is_booting[vm.id] = is_booting
+        self._boot_san[vm.id] = _NO_SAN if san is None else san
+        self.has_boots = bool(np.count_nonzero(self.is_booting))
 
     def assign(self, vm: VmId, assigned_bytes: int) -> None:
         """Set only the VM's memory."""

@@ -161,6 +161,20 @@ def remove_vm(world: World, vm: VmId) -> None:
     world.memory.forget(vm)
 
 
+def replay_as(world: World, generation: int | None) -> None:
+    """Follow the rules of an earlier engine from now on, or with None today's. See `legacy_engine_rules`."""
+    cluster = world.cluster
+    if cluster.replayed_generation == generation:
+        return
+    cluster.replayed_generation = generation
+    # The rules decide where the guests' traffic goes, and what load a boot has.
+    cluster.load_changes += 1
+    cluster.demands.count_again(cluster.vms)
+    for vm in cluster.vms.values():
+        if vm.state is VmState.STARTING:
+            world.guests.update_boot(cluster, vm)
+
+
 # What has to follow a changed record
 
 
@@ -176,6 +190,8 @@ def _update_tables(world: World, vm: VirtualMachine, before: VirtualMachine | No
         _update_motion(world, vm)
     elif before.task != vm.task and vm.memory.settings.dynamic:
         _update_memory(world, vm)
+    if vm.state is VmState.STARTING or (before is not None and before.state is VmState.STARTING):
+        world.guests.update_boot(world.cluster, vm)
     _update_stream(world, vm)
 
 

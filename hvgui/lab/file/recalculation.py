@@ -18,6 +18,7 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.units import format_clock
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
+from hvgui.engine.state.record_updates import replay_as
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.file.reading import MAX_SECONDS, LoggedRequest, RestorePoint, as_damage, restore_world
 from hvgui.lab.messages.errors import LabError
@@ -86,14 +87,14 @@ def _recalculate(world: World, point: RestorePoint, is_late: Callable[[], bool])
     stored = [event for event in point.stored_events if event.serial > last_event]
     refused: list[LoggedRequest] = []
     if point.checkpoint_command:  # Its work may still be in progress.
-        world.cluster.replayed_generation = point.generation_of(point.checkpoint_command)
+        replay_as(world, point.generation_of(point.checkpoint_command))
     elif point.is_older:
         # Guests have changed their memory before the first command too.
-        world.cluster.replayed_generation = point.state_generation
+        replay_as(world, point.state_generation)
     for command in point.commands:
         if not run.advance_to(world, command.time_ns, collector, is_late):
             raise LabError(f"replaying up to command {command.number} takes longer than {MAX_SECONDS:.0f} s.")
-        world.cluster.replayed_generation = point.generation_of(command.number)
+        replay_as(world, point.generation_of(command.number))
         request = _with_current_task_id(command.request, world, stored)
         if is_refused(request.check(world.cluster)):
             refused.append(command)
@@ -102,7 +103,7 @@ def _recalculate(world: World, point: RestorePoint, is_late: Callable[[], bool])
         run.advance_to(world, world.now_ns, collector)
     if not run.advance_to(world, point.reached_ns, collector, is_late):
         run.advance_to(world, world.now_ns, collector)
-    world.cluster.replayed_generation = None
+    replay_as(world, None)
     if point.has_later_commands:
         stored = _without_later_events(stored, collector.events, point.reached_ns)
     # What happens next is numbered after the stored history, so that it neither replaces nor hides a part of it.

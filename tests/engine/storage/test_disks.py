@@ -17,6 +17,7 @@ from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.engine.metrics import metrics_sample, migration_progress
 from hvgui.engine.procedures.storage.disks import FORMAT_BYTES_PER_SECOND
 from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.engine.state.record_updates import keep_vm
 from hvgui.requests.checks.disk_plan import DiskToAdd, ExistingDisk, NewDisk, PassThroughDisk, first_file_bytes
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
@@ -91,7 +92,15 @@ def activity(lab: Lab) -> dict[Slot, float]:
     return disks.of(VM)
 
 
-def test_new_disk_gets_a_share_of_the_load_once_it_is_formatted() -> None:
+def _fill(lab, slot) -> None:
+    """Put a gigabyte of data on a formatted disk."""
+    (disk,) = (disk for disk in lab.vm.disks if disk.slot == slot)
+    partitions = tuple(replace(part, used_bytes=GIB) for part in disk.contents.partitions)
+    filled = replace(disk, contents=replace(disk.contents, partitions=partitions))
+    keep_vm(lab.world, replace(lab.vm, disks=tuple(filled if other is disk else other for other in lab.vm.disks)))
+
+
+def test_new_disk_only_has_the_traffic_of_its_formatting() -> None:
     lab = lab_with(busy_guest(iops=500.0))
     lab.until(lab.seconds + 2)
     system, whole = lab.vm.disks[0].slot, sum(activity(lab).values())
@@ -106,6 +115,9 @@ def test_new_disk_gets_a_share_of_the_load_once_it_is_formatted() -> None:
     lab.until_quiet()
     ended = lab.ended()
     assert (ended.state, ended.ended_ns) == (TaskState.SUCCEEDED, pytest.approx(10e9))
+    assert activity(lab) == {system: whole, FIRST: 0.0, second: 0.0}
+    assert metrics_sample(lab.world).lun_bytes_per_second[LUN2] == 0.0
+    _fill(lab, second)
     assert activity(lab) == {system: whole / 2, FIRST: 0.0, second: whole / 2}
     assert metrics_sample(lab.world).lun_bytes_per_second[LUN2] == whole / 2
     lab.ask(SetDiskOnline(VM, second, online=False))
@@ -127,7 +139,7 @@ def test_guest_formats_the_disks_as_planned() -> None:
     assert [one.contents for one in seen] == [one.contents for one in planned]
     assert "".join(one.contents.partitions[-1].letter for one in seen) == "CEFGHIJKLMNOPQRSTUVWXYZ"
     assert seen[-1].disk.file_bytes == seen[-1].contents.partitions[0].used_bytes
-    assert min(activity(lab).values()) == pytest.approx(500.0 * 8192 / len(seen)) == max(activity(lab).values())
+    assert sum(activity(lab).values()) == pytest.approx(500.0 * 8192) == activity(lab)[lab.vm.disks[0].slot]
 
 
 @pytest.mark.parametrize(("system", "has_letter"), [("Windows Server 2008 R2", True), ("SUSE Linux", False)])

@@ -3,6 +3,8 @@
 A boot is a fixed amount of work for its node's processors and for the SAN with its first disk, and the busier of the
 two decides. Its length is settled when it begins: the first VM of a boot storm is back soon, and the last one when the
 work of all is done. Running guests count with their average load.
+
+Meanwhile, the boots on a device share what it leaves them evenly: see `boot_pace_on_node` and `boot_pace_on_san`.
 """
 
 from __future__ import annotations
@@ -31,6 +33,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import processor_capacity
 from hvgui.cluster.results.metrics import disks_in_use
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.legacy_engine_rules import empty_disks_take_traffic
 from hvgui.cluster.rules.measurements.copy_speeds import san_of
 from hvgui.cluster.rules.storage.storage_access import guest_slowdown
 from hvgui.cluster.rules.vms.guests import MAX_EMULATED_IOPS, emulation_processors
@@ -50,6 +53,23 @@ def boot_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
     if san is not None:
         slowdown = max(slowdown, _slowdown_on_san(cluster, sums, san))
     return lone_boot_seconds(cluster, vm.disks) * slowdown
+
+
+def boot_pace_on_node(cluster: Cluster, node: NodeId) -> float:
+    """Return the share of a lone boot's load that a node's processors grant each of its present boots."""
+    return 1.0 / _slowdown_on_node(cluster, demand_sums(cluster), node)
+
+
+def boot_pace_on_san(cluster: Cluster, san: SanId) -> float:
+    """Return the share of a lone boot's load that a SAN grants each of its present boots."""
+    return 1.0 / _slowdown_on_san(cluster, demand_sums(cluster), san)
+
+
+def boot_processors(cluster: Cluster, vm: VirtualMachine, seconds: float) -> float:
+    """Return how many processors a VM has kept busy on average in a boot that took so long."""
+    lone_seconds = lone_boot_seconds(cluster, vm.disks)
+    pace = lone_seconds / seconds if seconds > lone_seconds else 1.0
+    return min(cluster.profile.failures.boot_processors * pace, vm.vcpus)
 
 
 def lone_boot_seconds(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
@@ -111,7 +131,7 @@ def _slowdown_on_node(cluster: Cluster, sums: DemandIndex, node_id: NodeId, more
 
 
 def _slowdown_on_san(cluster: Cluster, sums: DemandIndex, san_id: SanId, more_boots: int = 0) -> float:
-    if _is_speed_made_up(cluster, san_id):
+    if is_speed_made_up(cluster, san_id):
         return 1.0
     san = cluster.sans[san_id]
     boots = sums.total(BOOTS_FROM_SAN, san_id) + more_boots
@@ -135,7 +155,7 @@ def _slowdown(boots_share: float, guests_share: float) -> float:
 
 
 @remembered_until("sources", "pool")
-def _is_speed_made_up(cluster: Cluster, san_id: SanId) -> bool:
+def is_speed_made_up(cluster: Cluster, san_id: SanId) -> bool:
     """Return whether a SAN's speed says nothing about the real one, so that it mustn't delay anything."""
     san = cluster.sans[san_id]
     if san.is_pool:
@@ -156,7 +176,7 @@ def _demand_of(cluster: Cluster, vm: VirtualMachine) -> Demand:
     iops = _average(vm.load.disk_iops)
     if not vm.guest.integration_components:
         iops = min(iops, MAX_EMULATED_IOPS)
-    disks = disks_in_use(vm.disks) if iops else []
+    disks = disks_in_use(vm.disks, with_empty=empty_disks_take_traffic(cluster)) if iops else []
     for disk in disks:
         san = san_of(cluster, disk)
         if san is not None:

@@ -54,11 +54,15 @@ def sample_processors(world: World, first_second: int, last_second: int) -> Proc
     oldest_second = (first_second // SAMPLE_SECONDS - SAMPLES + 1) * SAMPLE_SECONDS
     seconds = range(oldest_second, last_second + 1, SAMPLE_SECONDS)
     guests = world.guests
-    vcpus_now = guests.vcpus * guests.running
+    vcpus_now = guests.vcpus * guests.serving
     for halted in world.halted:
         vcpus_now[halted] = guests.vcpus[halted]  # A blackout at this moment doesn't undo the minutes before it.
     vcpus = vcpus_now[np.newaxis].repeat(len(seconds), axis=0)
     owners = guests.owner[np.newaxis].repeat(len(seconds), axis=0)
+    of_boots = np.zeros(vcpus.shape)  # Only those in progress. The others are among the earlier curves.
+    if guests.has_boots:
+        boot_shares, _ = guests.boot_loads(world.cluster)
+        of_boots[:, guests.is_booting] = boot_shares * guests.vcpus[guests.is_booting]
 
     # From the newest change to the oldest, each overwrites the samples before it.
     curves_by_age: defaultdict[int, list[_EarlierCurve]] = defaultdict(list)
@@ -69,12 +73,13 @@ def sample_processors(world: World, first_second: int, last_second: int) -> Proc
                 break
             count = bisect_right(seconds, entry.last_second)
             vcpus[:count, vm] = entry.running_vcpus if entry.node in world.cluster.nodes else 0
+            of_boots[:count, vm] = 0.0
             owners[:count, vm] = entry.node if entry.node in world.cluster.nodes else 0
             if entry.curve is not None:
                 curves_by_age[age].append(_EarlierCurve(vm, entry.curve, count))
                 age += 1
 
-    by_vm = _demands(world, seconds, list(curves_by_age.values())) * vcpus
+    by_vm = _demands(world, seconds, list(curves_by_age.values())) * vcpus + of_boots
     nodes = node_rows(world.cluster)
     # Each sample gets its own range of bins, so that one call sums up all of them.
     bins = owners + nodes * np.arange(len(seconds))[:, np.newaxis]
@@ -86,7 +91,7 @@ def _demands(world: World, seconds: range, curves_by_age: list[list[_EarlierCurv
     """Return the share of its virtual processors that each guest asked for (row: second, column: VM)."""
     in_lab = range(max(0, seconds.start), seconds.stop, seconds.step)
     rows = np.maximum(np.arange(len(seconds)) - (len(seconds) - len(in_lab)), 0)
-    demands = world.guests.wanted_in(Use.CPU, in_lab, world.cluster, world.random_key)[rows]
+    demands = world.guests.application_demand_in(Use.CPU, in_lab, world.cluster, world.random_key)[rows]
     for earlier_curves in curves_by_age:
         earlier_curves.sort(key=lambda earlier: earlier.vm)
         vms = np.array([earlier.vm for earlier in earlier_curves], dtype=np.int64)
