@@ -9,6 +9,7 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.results.afterward import AfterwardAnswer
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
 
@@ -86,6 +87,8 @@ class Brief(msgspec.Struct, frozen=True):
     """The code of the problem that the sentence reports."""
     figures: tuple[Figure, ...] = ()
     """Up to three, with the most important one first: a narrow dialog drops the last."""
+    afterward: tuple[AfterwardAnswer, ...] = ()
+    """The row Afterward: an answer for each standing question that the job touches."""
 
     @property
     def summary(self) -> str:
@@ -105,6 +108,13 @@ class Brief(msgspec.Struct, frozen=True):
     def figures_text(self) -> str:
         """Return the figures in a line: `17 s in all, 0.3 s blackout`."""
         return ", ".join(f"{figure.value} {figure.label}" for figure in self.figures)
+
+    @property
+    def afterward_text(self) -> str:
+        """Return the row Afterward as a sentence, or an empty string."""
+        if not self.afterward:
+            return ""
+        return f"Afterward: {'; '.join(answer.short_text for answer in self.afterward)}."
 
     @property
     def notice(self) -> str:
@@ -218,7 +228,8 @@ def led_by(brief: Brief, reason: Remark) -> Brief:
         outcome = f"Only if no fault interferes: {as_sentence(brief.sentence)}"
     else:
         outcome = as_sentence(brief.sentence)
-    return Brief(reason.text, reason.rating, _worst_first(remarks), brief.details, outcome, reason.code, brief.figures)
+    led = replace(brief, sentence=reason.text, rating=reason.rating, code=reason.code)
+    return replace(led, remarks=_worst_first(remarks), outcome=outcome)
 
 
 def _worst_first(remarks: Iterable[Remark]) -> tuple[Remark, ...]:

@@ -339,6 +339,8 @@ class CapacityResource(msgspec.Struct, frozen=True):
     """False: `used` lacks volumes or VMs that weren't read."""
     is_assumed: bool = False
     """Whether the amounts rest on a stand-in."""
+    writing_days: float | None = None
+    """When the guests of the lab have filled a volume or a drive, if that is sooner than its history says."""
 
     @property
     def limited_by(self) -> LimitedBy:
@@ -441,6 +443,8 @@ class CapacityResource(msgspec.Struct, frozen=True):
                 min(before, max(days_until_planned, later))
                 for before, later in zip(days, self._days_for(after), strict=True)
             ]
+        if self.writing_days is not None and self.writing_days < days[0]:
+            return Runway(self.today, self.writing_days, min(self.writing_days, days[1]), self.writing_days)
         is_trusted = self.growth_percent is not None or self.trend is None or self.trend.span_days >= TRUSTED_DAYS
         doubt = "" if self.trend is None or self.growth_percent is not None else self.trend.doubt
         likely, earliest, latest = days

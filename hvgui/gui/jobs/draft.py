@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
@@ -10,6 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.style.translate import tr
@@ -25,6 +26,8 @@ from hvgui.requests.findings.unknowns import (
 )
 from hvgui.requests.health.report import HealthReport
 
+MAX_OTHER_NODES = 3
+"""Each that is tried as a cure costs a forecast."""
 _MAX_CHECKS_FOR_FIX = 20
 _MAX_LISTED_CHECKS = 100
 """Going through the conditions of more requests would hold up the window."""
@@ -42,6 +45,10 @@ class Alternative(NamedTuple):
 
     fix: Fix
     requests: tuple[Request, ...]
+
+
+Ladder = Sequence[Alternative]
+"""Choices that give up more and more, such as fewer and fewer copies. The first one that is a cure is offered."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -141,6 +148,11 @@ class Draft:
     def alternatives(self, cluster: Cluster) -> Iterator[Alternative | None]:
         """Yield other choices that may spare the disks of other VMs, the likeliest first. None is a pause."""
         del cluster
+        yield from ()
+
+    def cures(self, cluster: Cluster, question: StandingQuestion) -> Iterator[Ladder | None]:
+        """Yield other choices that may end a warning of the row Afterward, the likeliest first. None is a pause."""
+        del cluster, question
         yield from ()
 
     def fix_of_health(self, cluster: Cluster, brief: Brief, report: HealthReport | None) -> Fix | None:

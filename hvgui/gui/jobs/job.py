@@ -10,6 +10,7 @@ Attribute    File                  What it keeps
 `times`      times.py              when it began and ended
 `readings`   graphs/readings.py    the lines of its graphs
 `sent_harm`  answers/sent_harm.py  what it does to VMs, once it's sent
+`afterward`  answers/              what it leaves behind, once it's sent
 ===========  ====================  ========================================================
 """
 
@@ -22,6 +23,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.rating import Rating
@@ -29,6 +31,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, vms_sharing_room
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.gui.jobs.answers.sent_afterward import SentAfterward
 from hvgui.gui.jobs.answers.sent_harm import SentHarm
 from hvgui.gui.jobs.backends.backend import Backend, OnRealCluster
 from hvgui.gui.jobs.backends.lab_backend import LabBackend
@@ -114,6 +117,7 @@ class Job(QObject, Generic[D]):
         self.forecast = JobForecast(bridge, self, self.sent_forecast)
         self.steady = SteadyTimes()
         self.sent_harm = SentHarm(self)
+        self.afterward = SentAfterward(self)
         self.backend = self._new_backend()
         self.forecast.changed.connect(self.changed)
         self.forecast.replaced.connect(self._release_steady_times)
@@ -388,15 +392,18 @@ class Job(QObject, Generic[D]):
         self.sent_commands = self.bridge.commands_of_work.get(work.id, ())
         self.times.began_ns = work.asked_ns
         self.sent_harm.begin(None)
+        self.afterward.begin(None)
         self.forecast.ask(None)
         self.update()
 
     def begin(self, draft: D) -> None:
         """Leave the draft behind. The backend calls this as it sends the requests."""
-        self.sent_harm.begin(self.harm() if draft is self.draft else None)
+        harm = self.harm() if draft is self.draft else None
+        self.sent_harm.begin(harm)
         if draft is self.draft and self.forecast.preview is not None:
             self.readings.foreseen_route = self.forecast.preview.routes.typical
         self.draft = draft
+        self.afterward.begin(harm)
         self.sent_commands = draft.commands(self.cluster)
         self.parts = JobParts(part_of_request(request, self.cluster) for request in draft.requests)
         self.times.began_ns = self.bridge.time_ns
@@ -416,6 +423,7 @@ class Job(QObject, Generic[D]):
         self._enter(phase)
         self.ask_for_forecasts()
         self.sent_harm.follow()
+        self.afterward.follow()
         self.changed.emit()
 
     # The same for all jobs, and never overridden
@@ -449,6 +457,7 @@ class Job(QObject, Generic[D]):
         self.set_seen(True)
         self.ask_for_forecasts()
         self.sent_harm.follow()
+        self.afterward.follow()
         open_jobs = open_jobs_of(self.bridge)
         if self.phase is JobPhase.DRAFTING:
             open_jobs.discard(self)
@@ -482,6 +491,15 @@ class Job(QObject, Generic[D]):
         if draft.obstacle or draft.input_error or draft.is_checking:
             return None
         return self.forecast_harm() if draft.requests else NO_HARM
+
+    @final
+    def warns_of(self, question: StandingQuestion) -> bool:
+        """Return whether the row Afterward warns on a question. The last forecast counts until the next has come."""
+        answers = self.afterward.answers
+        if self.phase is JobPhase.DRAFTING:
+            preview = self.forecast.preview
+            answers = () if preview is None or preview.harm is None else preview.harm.afterward
+        return any(answer.question is question and answer.warns for answer in answers)
 
     @final
     def helped_vms(self) -> frozenset[VmId]:

@@ -119,6 +119,8 @@ class Bridge(QObject):
     """Emits the timeline, which is also in `timeline`."""
     pace_changed = Signal(object)
     """Emits the speed of the simulation."""
+    about_to_submit = Signal(object)
+    """Emitted with the requests of `submit_all`, before the lab gets them."""
     request_sent = Signal()
     """Emitted when a request is on its way, before any answer."""
     request_refused = Signal(object)
@@ -341,6 +343,7 @@ class Bridge(QObject):
         requests = tuple(requests)
         if not requests or self.hand_to_lab(WantedRehearsal(requests, asks_first=True)):
             return
+        self.about_to_submit.emit(requests)
         undo_step = object()
         self._to_send.extend((request, undo_step, starts_clock) for request in requests)
         if not self._sending.is_busy:

@@ -19,6 +19,7 @@ from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.terms import clock_text, use_terms_for
 from hvgui.gui.model.undo import UndoController
+from hvgui.gui.shell.afterward_notices import AfterwardNotices
 from hvgui.gui.shell.banners import WindowBand
 from hvgui.gui.shell.history_input import HistoryInput
 from hvgui.gui.shell.menus.all_commands import BY_ID, JOB_KINDS
@@ -158,6 +159,7 @@ class LabControls(QObject):
         """Give the commands their lab, and the lab the kinds of job that the features declare."""
         self.context.bridge = bridge
         open_jobs_of(bridge).kinds = JOB_KINDS
+        AfterwardNotices(bridge, self._window.show_message)
 
     def drop_lab(self) -> None:
         """Stop showing the lab."""

@@ -19,6 +19,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.rules.storage.new_files import tidy_folder
+from hvgui.cluster.rules.storage.space_runway import runway_text
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_percent
@@ -201,6 +202,8 @@ def _remark(option: VolumeOption) -> str:
         return option.no_access.removesuffix(".")
     if option.fat_name:
         return tr("{file_system} isn't suited to virtual disks", file_system=option.fat_name)
+    if option.days_left is not None and option.runs_out_soon and not option.obstacle:
+        return tr("Would be full in about {time}", time=runway_text(option.days_left))
     if option.home_of:
         return tr("Has the other disks of {vm}", vm=option.home_of)
     return _remark_on_access(option)
@@ -221,8 +224,8 @@ def _spoken_text(option: VolumeOption) -> str:
 
 
 def _tooltip(option: VolumeOption) -> str:
-    if option.rating.is_trouble:
-        return option.obstacle or option.concern
+    if option.rating.is_trouble or option.runs_out_soon:
+        return option.obstacle or option.concern or option.outlook
     if option.size is None or option.may_need_more:
         return _spoken_text(option)
     return tr(

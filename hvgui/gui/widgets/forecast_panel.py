@@ -19,6 +19,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import MAX_LINES, AnswerView
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote, without_wide_range
 from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.core.lasting import is_any_lasting
 
 if TYPE_CHECKING:
     from hvgui.lab.forecasts.reduced_world import Asked
@@ -66,7 +67,9 @@ class ForecastPanel(AnswerView):
         self._advice = tuple(advice)
         if not self.text:
             self.show_brief(Brief(tr("Calculating forecast..."), Rating.UNKNOWN, self._known, code=PENDING))
-        self._query.ask_once(partial(self._context.bridge.session.forecast, request))
+        session = self._context.bridge.session
+        is_lasting = is_any_lasting(request if isinstance(request, tuple) else (request,))
+        self._query.ask_once(partial(session.whole_forecast if is_lasting else session.forecast, request))
 
     def drop(self) -> None:
         """Stop forecasting."""

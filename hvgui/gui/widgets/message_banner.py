@@ -18,6 +18,7 @@ from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.painting import enlarged, semibold
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import HEADLINE_SCALE, set_role, set_tone, tone_property
+from hvgui.gui.widgets.afterward_row import AfterwardRow
 from hvgui.gui.widgets.announcer import Announcer
 from hvgui.gui.widgets.controls import Label, link_button, selectable
 from hvgui.gui.widgets.figure_row import FigureRow
@@ -106,6 +107,8 @@ class MessageBanner(QFrame):
         selectable(self.words)
         self.outcome = _AnswerLabel(parent=self, tone=Ink.MUTED, name=f"{name} outcome")
         self.figure_row = FigureRow(self)
+        self.afterward = AfterwardRow(self)
+        self._keeps_afterward = False
         self.remedy_button: QPushButton | None = None
         self.words.setWordWrap(True)
         self.outcome.setWordWrap(True)
@@ -122,11 +125,12 @@ class MessageBanner(QFrame):
         if self._steady_lines:
             headline, quiet_line = brief.headline_and_quiet_line
         self.words.setText(headline)
-        spoken = brief.spoken
+        spoken = f"{brief.spoken} {brief.afterward_text}".rstrip()
         self.words.setAccessibleName(spoken)
         self.announcer.follow(headline, (brief.rating, brief.code), spoken)
         self.outcome.setText(quiet_line)
         self.figure_row.show_figures(brief.figures, is_muted=brief.rating is Rating.UNKNOWN)
+        self.afterward.show_answers(brief.afterward, brief.afterward_text)
         self._show_tone(brief.rating, is_answer=bool(brief.details or brief.figures or drawing))
         self._arrange()
 
@@ -189,6 +193,27 @@ class MessageBanner(QFrame):
         self._steady_lines = lines
         self._arrange()
 
+    def keep_room_for_afterward(self) -> None:
+        """Have the height for the row Afterward before its answers have come, so that nothing jumps then."""
+        self._keeps_afterward = True
+        self._arrange()
+
+    def shrink_afterward(self, *, is_only_signs: bool) -> None:
+        """Show only the signs of the row Afterward, beside the figures, where they take no height."""
+        if is_only_signs != self.afterward.is_only_signs:
+            self.afterward.is_only_signs = is_only_signs
+            self._arrange()
+
+    @property
+    def _has_afterward(self) -> bool:
+        return self._keeps_afterward or bool(self.afterward.answers)
+
+    @property
+    def _right_margin(self) -> int:
+        if self._has_afterward and self.afterward.is_only_signs:
+            return self.afterward.signs_width
+        return _RIGHT_MARGIN
+
     def sizeHint(self) -> QSize:
         return QSize(self.minimumSizeHint().width(), self.minimumHeight())
 
@@ -225,7 +250,8 @@ class MessageBanner(QFrame):
         width = self.width() if self.testAttribute(Qt.WidgetAttribute.WA_Resized) else _USUAL_WIDTH
         link = self._shown_link()
         texts = (self.words.text(), self.outcome.text(), link.text() if link else "")
-        basis = (width, texts, self.figure_row.column_widths, self._steady_lines, self._is_bad_news)
+        afterward = (self._has_afterward, self.afterward.is_only_signs)
+        basis = (width, texts, afterward, self.figure_row.column_widths, self._steady_lines, self._is_bad_news)
         if basis == self._arranged_for:
             return
         self._arranged_for = basis
@@ -271,7 +297,7 @@ class MessageBanner(QFrame):
 
     def _text_width(self, width: int, figure_count: int) -> int:
         figures_width = sum(self.figure_row.column_widths[:figure_count])
-        return max(1, width - _TEXT_LEFT - _GAP - figures_width - _RIGHT_MARGIN)
+        return max(1, width - _TEXT_LEFT - _GAP - figures_width - self._right_margin)
 
     def _fits(self, arrangement: _Arrangement) -> bool:
         return self._is_readable(arrangement) and self._has_room_for(arrangement)
@@ -347,7 +373,22 @@ class MessageBanner(QFrame):
         self._sign.move(_ICON_LEFT, top + (first_line_height - _ICON_PIXELS) // 2)
         self._place_quiet_line(top + headline_height + gap, arrangement)
         self._place_figures(arrangement.figure_count, width, height)
-        self.setFixedHeight(height)
+        self.setFixedHeight(height + self._place_afterward(width, height))
+
+    def _place_afterward(self, width: int, height: int) -> int:
+        """Put the row below the answer, or its signs beside it. Return the height that this adds."""
+        row = self.afterward
+        row.setVisible(self._has_afterward)
+        row.update()
+        if not self._has_afterward:
+            return 0
+        if row.is_only_signs:
+            row.setGeometry(width - row.signs_width, 0, row.signs_width, height)
+            return 0
+        # The answer's own padding is enough above the line.
+        overlap = _PADDING // 2
+        row.setGeometry(_ICON_LEFT, height - overlap, width - 2 * _ICON_LEFT, row.row_height)
+        return row.row_height - overlap
 
     def _place_quiet_line(self, top: int, arrangement: _Arrangement) -> None:
         text_width = arrangement.text_width
@@ -366,7 +407,7 @@ class MessageBanner(QFrame):
         row.shown_count = count
         row_width = sum(row.column_widths[:count])
         row_height = row.needed_height
-        row.setGeometry(width - _RIGHT_MARGIN - row_width, (height - row_height) // 2, row_width, row_height)
+        row.setGeometry(width - self._right_margin - row_width, (height - row_height) // 2, row_width, row_height)
         row.update()
 
 

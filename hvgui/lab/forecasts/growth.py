@@ -10,11 +10,11 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS
 from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.measurements.usage_history import days_until_full
 from hvgui.cluster.rules.storage.pool_capacity import capacity, usable_bytes, usual_resiliency
+from hvgui.cluster.rules.storage.space_runway import FORESEEABLE_DAYS, days_of_space, runway_text
 from hvgui.cluster.rules.storage.thin_volumes import room_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
@@ -24,8 +24,6 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.servicing import NodeMemoryRequest
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume, LunExtension
 from hvgui.requests.storage.pool import AddDrives
-
-_FORESEEABLE_DAYS = 3 * 365
 
 
 def growth_forecast_text(world: World, request: Request, should_stop: Callable[[], bool]) -> str:
@@ -84,10 +82,10 @@ def lasting_text(extension: LunExtension, after: Cluster) -> str:
     """Return how long the new space lasts: `for years at its present growth`. Empty if that isn't known."""
     if extension.volume is None or source_of(after, RecordFact.USED_SPACE, extension.volume).is_stand_in:
         return ""
-    days = days_until_full(after, after.volumes[extension.volume.id])
+    days = days_of_space(after, StoragePlace(extension.volume.id))
     if days is None:
         return ""
-    lasts = f"about {span_text(days)}" if days < _FORESEEABLE_DAYS else "for years"
+    lasts = f"about {runway_text(days)}" if days < FORESEEABLE_DAYS else "for years"
     return f"{lasts} at its present growth"
 
 

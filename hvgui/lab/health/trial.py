@@ -14,8 +14,9 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of
-from hvgui.cluster.rules.measurements.usage_history import days_until_full
-from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, span_text
+from hvgui.cluster.rules.storage.space_runway import days_of_space, runway_text
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.engine import run
@@ -147,10 +148,10 @@ def _volume_figure(cluster: Cluster, finding: HealthFinding, label: str) -> FixF
         or source_of(cluster, RecordFact.USED_SPACE, volume).is_stand_in
     ):
         return None
-    days = days_until_full(cluster, volume)
+    days = days_of_space(cluster, StoragePlace(volume.id))
     text = f"{format_bytes(max(0, volume.size_bytes - volume.used_bytes))} free"
     if days is not None:
-        text += f", enough for about {span_text(days)}"
+        text += f", enough for about {runway_text(days)}"
     rating = fullness(volume)
     if label == _NOW_LABEL and finding.kind == "volume-full":
         rating = finding.severity.rating

@@ -43,6 +43,7 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
 if TYPE_CHECKING:
+    from hvgui.cluster.results.afterward import AfterwardAnswer
     from hvgui.cluster.results.failure_preview import FailurePreview
     from hvgui.cluster.results.recovery import RecoveryForecast
     from hvgui.lab.forecasts.migration_experiment import (
@@ -53,7 +54,9 @@ if TYPE_CHECKING:
     )
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
+    from hvgui.lab.forecasts.reduced_world import Asked
     from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
+    from hvgui.lab.messages.frames import Forecast
     from hvgui.lab.replay.advice import ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion
     from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.what_if.background import Study, StudyRunner
@@ -233,6 +236,18 @@ class QuestionsOnCopies(ABC):
         Each open dialog has its own preview, so the caller cancels the one that it no longer needs.
         """
         return self._ask_separately(partial(worker_calls.preview, question=question))
+
+    def whole_forecast(self, request: Asked) -> Future[Forecast]:
+        """Forecast requests without leaving out the VMs of other nodes. The caller cancels an outdated question."""
+        return self._ask_separately(partial(worker_calls.whole_forecast, request=request))
+
+    def afterward(self, requests: Sequence[Request]) -> Future[tuple[AfterwardAnswer, ...]]:
+        """Return what requests would leave behind. Ask before they are submitted."""
+        return self._ask_separately(partial(worker_calls.afterward, requests=requests))
+
+    def afterward_again(self, answers: Sequence[AfterwardAnswer]) -> Future[tuple[AfterwardAnswer, ...]]:
+        """Return the answers of a finished job, without the warnings that were cured."""
+        return self._ask_separately(partial(worker_calls.afterward_again, answers=answers))
 
     def migration_remedy(self, migrations: Migrations) -> Future[MigrationRemedy | None]:
         """Return what would best spare the clients of these migrations. The caller cancels an outdated question."""

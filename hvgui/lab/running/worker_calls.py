@@ -16,6 +16,7 @@ from hvgui.engine.saving import saved_world
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.past_readings import Readings
+    from hvgui.cluster.results.afterward import AfterwardAnswer
     from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport
     from hvgui.cluster.results.failure_preview import FailurePreview
     from hvgui.cluster.results.night_comparison import NightComparison
@@ -39,7 +40,8 @@ if TYPE_CHECKING:
     )
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
-    from hvgui.lab.messages.frames import JobEnds, Milestones
+    from hvgui.lab.forecasts.reduced_world import Asked
+    from hvgui.lab.messages.frames import Forecast, JobEnds, Milestones
     from hvgui.lab.replay.advice import ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion
     from hvgui.lab.replay.script import ReplaySource
     from hvgui.lab.workers.process_pool import ProgressCallback
@@ -153,6 +155,32 @@ def preview(data: bytes, on_progress: ProgressCallback, *, question: PreviewQues
     from hvgui.lab.forecasts.preview import preview_from
 
     return preview_from(data, on_progress, question=question)
+
+
+def whole_forecast(data: bytes, on_progress: ProgressCallback, *, request: Asked) -> Forecast:
+    """Return the forecast of requests with all VMs, so that it knows what they leave behind."""
+    from hvgui.lab.forecasts.forecast import forecast
+
+    return forecast(saved_world.restore(data), request, pause=lambda: on_progress(0.0))
+
+
+def afterward(
+    data: bytes, on_progress: ProgressCallback, *, requests: Sequence[Request]
+) -> tuple[AfterwardAnswer, ...]:
+    """Return what requests leave behind."""
+    from hvgui.lab.forecasts.afterward_trial import try_afterward
+
+    return try_afterward(saved_world.restore_own(data), requests, lambda: on_progress(0.0))
+
+
+def afterward_again(
+    data: bytes, on_progress: ProgressCallback, *, answers: Sequence[AfterwardAnswer]
+) -> tuple[AfterwardAnswer, ...]:
+    """Return the answers of a finished job for the cluster as it is now."""
+    from hvgui.requests.verdicts.afterward import judge_again
+
+    on_progress(0.0)
+    return judge_again(answers, saved_world.restore_own(data).cluster)
 
 
 def migration_remedy(data: bytes, on_progress: ProgressCallback, *, migrations: Migrations) -> MigrationRemedy | None:

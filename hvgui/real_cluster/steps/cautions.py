@@ -100,6 +100,8 @@ def no_better_than_afterward(brief: Brief, afterward: StatedVerdict | None) -> B
     if [reason.code for reason in afterward.reasons] == [ReasonCode.KNOWN_FAULT.value]:
         return brief  # If the fault concerns this step, the step's own check warns of it.
     rating = before_a_step(afterward.value.rating)
+    if brief.afterward and rating is Rating.BAD:
+        rating = Rating.WARNING  # What a lasting job leaves behind is amber, as in a lab.
     if rating.rank <= brief.rating.rank:
         return brief
     return extended(brief, [Remark(rating, f"Afterward: {afterward.sentence}")])

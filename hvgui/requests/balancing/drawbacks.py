@@ -30,12 +30,14 @@ class Drawbacks(NamedTuple):
     """Whether the last live migrations of several VMs on this route were slow or failed."""
     is_suspected: bool = False
     """Whether migrations were slow or failed on another of the node's routes, for which it may be to blame."""
+    starves_guests: bool = False
+    """Whether guests would be short of memory at the node's peak."""
 
     @property
     def rank(self) -> tuple[bool, ...]:
         """Return the key that sorts the best node first."""
         lesser = (self.has_partner, self.is_nearly_full, self.is_suspected, self.is_in_other_site)
-        return self.may_fail, self.has_bad_record, *lesser
+        return self.may_fail, self.has_bad_record, self.starves_guests, *lesser
 
 
 def home_site(cluster: Cluster, vm: VirtualMachine) -> str:

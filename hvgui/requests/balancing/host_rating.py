@@ -43,6 +43,7 @@ from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.numa_checks import NUMA, numa_problems
+from hvgui.requests.checks.shared_memory import would_be_short
 from hvgui.requests.checks.start_checks import max_vcpus
 from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.problems import Problem, blockers, warning
@@ -72,6 +73,9 @@ BAD_RECORD_STARS = 1.0
 """The stars of a target if the last live migrations on the route to it were slow or failed."""
 COVER_STARS = 1.0
 """Stars that a node loses if hosting the VM would cost some node its N-1 capacity."""
+SHORT_STARS = 1.0
+"""Maximum stars for a node whose guests would be short of memory at their peak."""
+SHORT_AT_PEAK = "Its guests would be short of memory at the peak"
 HALF_READ_STARS = 1.0
 """Maximum stars for a node that lacks a fact on which the move depends. One with a known fault has fewer."""
 MIN_STARS = 0.5
@@ -164,7 +168,7 @@ class Target(msgspec.Struct, frozen=True):
     node_failure: StatedVerdict | None = None
     """Whether any one node can fail with the VM here. None: the node isn't suitable."""
     drawbacks: Drawbacks = Drawbacks()
-    """Only the targets of a migration have any."""
+    """Only the targets of a migration have any, apart from a lack of memory at the peak."""
 
     @property
     def standing(self) -> tuple[int, bool, tuple[bool, ...], float]:
@@ -230,7 +234,7 @@ class HostRatings:
         self._outages = NetworkOutages(cluster)
         self._macs: dict[NodeId, int] | None = None
         self._traffic: dict[NodeId, _NodeTraffic] = {}
-        self._placed: Counter[NodeId] = Counter()
+        self._taken: dict[NodeId, list[VirtualMachine]] = {}
         self._stopped_vm_bytes: Counter[NodeId] | None = None
         self._last_findings: tuple[VirtualMachine, dict[NodeId, HealthFinding]] | None = None
         self._last_gaps: tuple[VirtualMachine, dict[NodeId, FactGap]] | None = None
@@ -294,7 +298,18 @@ class HostRatings:
                 may_fail = node in doubted or any(problem.code == NUMA for problem in target.problems)
                 is_live = isinstance(request, LiveMigrate)
                 target = _with_drawbacks(target, check.of(node, target.left, may_fail=may_fail, is_live=is_live))
-            yield target
+            yield self._with_peak(target, vm) if vm.state.holds_memory else target
+
+    def _with_peak(self, target: Target, vm: VirtualMachine) -> Target:
+        """Return a target that comes after those with enough memory, if its guests would be short at their peak."""
+        if not target.is_suitable or not self._would_be_short(vm, target.node):
+            return target
+        drawbacks = target.drawbacks._replace(starves_guests=True, text=SHORT_AT_PEAK)
+        stars = min(target.stars, SHORT_STARS)
+        return replace(target, drawbacks=drawbacks, stars=stars, explanation=f"{target.explanation}. {SHORT_AT_PEAK}")
+
+    def _would_be_short(self, vm: VirtualMachine, node: NodeId) -> bool:
+        return would_be_short(self._cluster, node, [*self._taken.get(node, ()), vm])
 
     def _doubted_for(self, vm: VirtualMachine) -> set[NodeId]:
         """Return the nodes that weren't read in full, or that may refuse the VM on the real cluster."""
@@ -308,9 +323,8 @@ class HostRatings:
 
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes on which a VM that isn't running could be started, its own included."""
-        return best_first(
-            [self._rate(vm, node, start_request(vm, node).check(self._cluster)) for node in self._cluster.nodes]
-        )
+        rated = (self._rate(vm, node, start_request(vm, node).check(self._cluster)) for node in self._cluster.nodes)
+        return best_first([self._with_peak(target, vm) for target in rated])
 
     def for_new(self, machine: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes as the owner of a VM that doesn't exist yet, best first.
@@ -327,7 +341,7 @@ class HostRatings:
             if target.is_suitable and _dynamic_mac_count(machine) and self.macs[node.id] < _FEW_MACS:
                 text = f"{target.explanation}, {self.macs[node.id]} MAC addresses available"
                 target = replace(target, explanation=text)
-            yield target
+            yield self._with_peak(target, machine)
 
     def ranked(self, vm: VirtualMachine) -> list[NodeId]:
         """Return the targets of a migration, best first, without running checks. This is fast enough for many VMs."""
@@ -346,7 +360,16 @@ class HostRatings:
                 node,
             )
 
-        return sorted((node for node in self._cluster.nodes if node != vm.owner), key=rank)
+        nodes = sorted((node for node in self._cluster.nodes if node != vm.owner), key=rank)
+        if not vm.state.holds_memory:
+            return nodes
+        # Adding up the peak of every node would take too long, so it's only done until one has the room.
+        for index, node in enumerate(nodes):
+            if node in doubted or self._outages.network(vm, node):
+                break
+            if not self._would_be_short(vm, node):
+                return [node, *nodes[:index], *nodes[index + 1 :]]
+        return nodes
 
     def order_for(self, machine: VirtualMachine) -> list[NodeId]:
         """Return all nodes, best first, rated only by memory, processors and anti-affinity classes.
@@ -488,9 +511,15 @@ class HostRatings:
     def spread(self, machine: VirtualMachine, count: int) -> tuple[NodeId | None, ...]:
         """Return the best node for each of several identical VMs, one after the other. None: no node can host it."""
         suitable = self._suitable_nodes(machine)
+        with_room = list(suitable)
         placed: list[NodeId | None] = []
         for _ in range(count):
-            best = self._best(machine, suitable)
+            best = self._best(machine, with_room)
+            while best is not None and self._would_be_short(machine, best):
+                with_room.remove(self._cluster.nodes[best])
+                best = self._best(machine, with_room)
+            if best is None or self._memory[best] < machine.memory_bytes:
+                best = self._best(machine, suitable)
             placed.append(best)
             if best is not None:
                 self.take(machine, best)
@@ -498,7 +527,7 @@ class HostRatings:
 
     def take(self, machine: VirtualMachine, node: NodeId) -> None:
         """Subtract the capacity that a VM uses on its node."""
-        self._placed[node] += 1
+        self._taken.setdefault(node, []).append(machine)
         self._memory[node] -= machine.memory_bytes
         self._cpu[node] += _cpu_share(machine, self._cluster.nodes[node])
         self.macs[node] -= _dynamic_mac_count(machine)
@@ -525,7 +554,7 @@ class HostRatings:
         most_left = max(left.values(), default=0.0)
         enough_left = most_left / 2 if most_left > 0.0 else most_left
         roomy_nodes = [node for node in left if left[node] >= enough_left]
-        return min(roomy_nodes, key=lambda node: (self._placed[node], -left[node], node), default=None)
+        return min(roomy_nodes, key=lambda node: (len(self._taken.get(node, ())), -left[node], node), default=None)
 
     def _left_if_all_ran(self, machine: VirtualMachine, node: NodeId) -> float:
         """Return the share of the scarcest resource that would be left if the VMs that are off were running, too."""

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+import math
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 import msgspec
 
@@ -13,6 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.neighbors import lun_of
 from hvgui.cluster.rules.storage.new_files import folder_on_drive, new_root
 from hvgui.cluster.rules.storage.node_drives import drives_of
+from hvgui.cluster.rules.storage.space_runway import is_clearly_shorter, runway_text, space_runway
 from hvgui.cluster.rules.storage.storage_access import Access, has_failed, lun_access, lun_is_online, volume_access
 from hvgui.cluster.rules.storage.volume_space import (
     WARNING_DAYS,
@@ -25,12 +27,12 @@ from hvgui.cluster.rules.storage.volume_space import (
     rating_of_space,
     reserved_bytes,
 )
-from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.checks.space_checks import low_reserve_text
 from hvgui.requests.core.problems import FILLS_VOLUME, Problem, Severity
 
+PlannedVms = Callable[[StoragePlace], Sequence[VirtualMachine]]
 _MAX_OTHER_STORAGES = 3
 """Each that is tried as a cure costs a forecast."""
 
@@ -68,6 +70,10 @@ class VolumeOption(msgspec.Struct, frozen=True):
     """The sentence that the files take from the reserve of a system drive. Empty: they don't."""
     fat_name: str = ""
     """The file system of a drive that isn't suited to virtual disks, such as `exFAT`."""
+    is_short_by_history: bool = False
+    """Whether the place's history says that it runs out soon. A check warns of that, with or without the files."""
+    shortens_runway: bool = False
+    """Whether the files make the place run out soon, and clearly sooner. The row Afterward warns of that."""
 
     @property
     def is_known(self) -> bool:
@@ -119,12 +125,24 @@ class VolumeOption(msgspec.Struct, frozen=True):
             return ""
         if self.low_reserve or self.size is None:
             return self.low_reserve
-        how_full = f"{self.name} would be {format_percent(self.share_after)} full"
-        if self.days_left is not None and self.days_left <= WARNING_DAYS:
-            return f"{how_full}, and run out in about {span_text(self.days_left)}."
-        if rating_of_share(self.share_after).is_trouble:
-            return f"{how_full}, with {format_bytes(self.left_bytes)} left."
+        if self.is_short_by_history or rating_of_share(self.share_after).is_trouble:
+            return self.outlook
         return ""
+
+    @property
+    def outlook(self) -> str:
+        """A sentence on how full the place would be, and how long the rest lasts if that is short."""
+        if self.size is None:
+            return ""
+        how_full = f"{self.name} would be {format_percent(self.share_after)} full"
+        if self.days_left is not None and self.runs_out_soon:
+            return f"{how_full}, and run out in about {runway_text(self.days_left)}."
+        return f"{how_full}, with {format_bytes(self.left_bytes)} left."
+
+    @property
+    def runs_out_soon(self) -> bool:
+        """Whether the rest would last no longer than the time of which Health warns."""
+        return self.days_left is not None and self.days_left <= WARNING_DAYS
 
     def concern_as_warning(self, code: str, remedy: str) -> Problem:
         """Return the concern as a problem that doesn't refuse the request, even if it's shown in red."""
@@ -142,23 +160,30 @@ class VolumeOption(msgspec.Struct, frozen=True):
             return Rating.WARNING  # A desktop's drive is often nearly full, and that only warns.
         if self.concern:
             return rating_of_space(self.share_after, self.days_left)
+        if self.shortens_runway:
+            return Rating.WARNING
         if self.is_unread:
             return Rating.UNKNOWN
         return Rating.GOOD
 
 
-def volume_option(cluster: Cluster, place: StoragePlace, needed_bytes: int, node: NodeId | None = None) -> VolumeOption:
-    """Return what more files would do to a place. `node` is the one that writes them."""
-    from hvgui.cluster.rules.measurements.usage_history import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
-
+def volume_option(
+    cluster: Cluster,
+    place: StoragePlace,
+    needed_bytes: int,
+    node: NodeId | None = None,
+    planned: Sequence[VirtualMachine] = (),
+) -> VolumeOption:
+    """Return what more files would do to a place. `node` writes them. `planned` is as in `space_runway`."""
     size = place_size(cluster, place)
-    days_left = None
+    runway = space_runway(cluster, place, needed_bytes, planned)
+    days_left = None if runway is None or runway.days == math.inf else runway.days
+    shortens_runway = False
+    if runway is not None and runway.is_short and (earlier := space_runway(cluster, place)):
+        shortens_runway = is_clearly_shorter(runway.days, earlier.days)
     is_redirected = False
     if place.volume in cluster.volumes:
         volume = cluster.volumes[place.volume]
-        trend = past_use_of(cluster, volume).trend
-        if trend is not None and size is not None:
-            days_left = trend.days_until_used(size.room_bytes - needed_bytes)
         is_node_redirected = node is not None and volume_access(cluster, node, volume) is Access.REDIRECTED
         # The coordinator itself has direct access, but the VM loses that with its next migration.
         is_redirected = is_node_redirected or volume.state is VolumeState.REDIRECTED
@@ -178,6 +203,8 @@ def volume_option(cluster: Cluster, place: StoragePlace, needed_bytes: int, node
         is_unread=is_space_unread(cluster, place),
         low_reserve=low_reserve_text(cluster, place, needed_bytes),
         fat_name="" if drive is None else drive.fat_name,
+        is_short_by_history=runway is not None and runway.history_days <= WARNING_DAYS,
+        shortens_runway=shortens_runway,
     )
 
 
@@ -199,19 +226,22 @@ def volume_options(
     places: Iterable[StoragePlace] | None = None,
     present_bytes: Mapping[StoragePlace, int] | None = None,
     local: StoragePlace | None = None,
+    planned_in: PlannedVms = lambda _place: (),
 ) -> list[VolumeOption]:
     """Return all volumes, or the given places, best first. The files are for the VM `beside`.
 
     `present_bytes`: the part of the files that is in each place already, and takes no more space afterward.
     `local`: the `local_destination`, whose name and space the option of a node's own storage gets. Each other
     drive of that node gets an option too.
+    `planned_in`: returns the job's VMs as they would be with their files in a place, because their guests write there.
     """
     present_bytes = present_bytes or {}
     if places is None:
         places = map(StoragePlace, cluster.volumes)
     options = []
     for place, destination in _with_destinations(cluster, places, local):
-        option = volume_option(cluster, destination, needed_bytes - present_bytes.get(place, 0), node)
+        more_bytes = needed_bytes - present_bytes.get(place, 0)
+        option = volume_option(cluster, destination, more_bytes, node, planned_in(destination))
         option = msgspec.structs.replace(option, place=place)
         if place.drive and (drive := destination.drive_in(cluster)):
             option = msgspec.structs.replace(option, folder=folder_on_drive(cluster, drive, beside))
@@ -271,6 +301,12 @@ def options_on_other_storage(
     return list(by_san.values())[:_MAX_OTHER_STORAGES]
 
 
+def other_volumes(options: Sequence[VolumeOption], place: StoragePlace | None) -> list[VolumeOption]:
+    """Return the best other volumes that are known to have the room, from sorted options."""
+    others = (option for option in options if option.place != place and option.place.volume is not None)
+    return [option for option in others if option.rating is Rating.GOOD][:_MAX_OTHER_STORAGES]
+
+
 def _rank(option: VolumeOption) -> tuple[int, ...]:
     """Return the key that sorts the best place first."""
     rating = option.rating
@@ -289,6 +325,7 @@ def _rank(option: VolumeOption) -> tuple[int, ...]:
         binds_vm and option.place.is_local,
         is_second_choice,
         rating.rank,
+        option.runs_out_soon,
         not keeps_together,
         option.is_redirected,
         not option.is_known and not option.home_of,

@@ -14,6 +14,12 @@ from hvgui.cluster.results.use_trend import UseRise, UseTrend
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.facts import explained_source
 from hvgui.cluster.rules.storage.node_drives import drive_at
+from hvgui.cluster.rules.storage.space_runway import (
+    days_by_writing,
+    days_of_space,
+    is_only_short_by_writing,
+    runway_text,
+)
 from hvgui.cluster.rules.storage.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.rules.storage.volume_space import (
     WARNING_DAYS,
@@ -24,7 +30,6 @@ from hvgui.cluster.rules.storage.volume_space import (
     rating_of_space,
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes
@@ -33,17 +38,19 @@ from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
 from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, of_node, of_volume, some_vms
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
+_MINUTE_DAYS = 1 / (24 * 60)
+_BY_WRITING = "The time comes from the rates at which its guests write in the lab."
+
 
 def volume_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on the space of an effect's volumes, cluster disks and drives."""
-    for volume in effect.volumes:
-        if finding := full_volume(cluster, cluster.volumes[volume]):
-            yield finding
+    findings = {StoragePlace(volume): full_volume(cluster, cluster.volumes[volume]) for volume in effect.volumes}
     for lun in effect.luns:
-        if finding := full_cluster_disk(cluster, cluster.luns[lun]):
-            yield finding
+        findings[StoragePlace(lun=lun)] = full_cluster_disk(cluster, cluster.luns[lun])
     for drive in drives_written_by(cluster, effect):
-        if finding := full_drive(cluster, drive):
+        findings[StoragePlace.on_drive(drive)] = full_drive(cluster, drive)
+    for place, finding in findings.items():
+        if finding is not None and not is_only_short_by_writing(cluster, place):
             yield finding
 
 
@@ -76,8 +83,9 @@ def _full_place(cluster: Cluster, place: StoragePlace, subject: HealthObject) ->
         return None
     name = place.name_in(cluster)
     free = format_bytes(free_bytes)
+    days = days_of_space(cluster, place)
     if size := place_size(cluster, place):
-        rating = rating_of_share(size.used_share)
+        rating = rating_of_space(size.used_share, days)
         title = f"{name} is {100 * size.used_share:.0f} % full"
         detail = f"{free} of {format_bytes(size.size_bytes)} are free."
     else:
@@ -95,7 +103,7 @@ def _full_place(cluster: Cluster, place: StoragePlace, subject: HealthObject) ->
         key_of("volume-full", name),
         CRITICAL if (stopped or growing) and rating is Rating.BAD else WARNING,
         title,
-        _consequence(cluster, stopped, growing, free_bytes, None),
+        _consequence(cluster, stopped, growing, free_bytes, days),
         (subject,),
         HealthFix(f"Move the storage of a VM off {name}, or delete files that you no longer need."),
         Urgency.NOW if stopped else Urgency.SOON,
@@ -110,7 +118,7 @@ def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
 
     growth = past_use_of(cluster, volume).trend
     free_bytes = max(0, room_bytes(cluster, volume))
-    days = growth.days_until_used(free_bytes) if growth else None
+    days = days_of_space(cluster, StoragePlace(volume.id))
     used_share = volume.used_bytes / max(1, volume.size_bytes)
     if not rating_of_share(used_share).is_trouble and (days is None or days > WARNING_DAYS):
         return None
@@ -159,10 +167,10 @@ def _consequence(
         return f"No disk of a running VM grows there, but new files have only {format_bytes(free_bytes)}."
     if not free_bytes:
         when = "as soon as a disk grows"
-    elif days is None:
+    elif days is None or days < _MINUTE_DAYS:
         when = f"when the last {format_bytes(free_bytes)} are used"
     else:
-        when = f"in about {span_text(days)}"
+        when = f"in about {runway_text(days)}"
     return f"{some_vms(cluster, growing)} {plural(len(growing), 'pauses', 'pause')} {when}."
 
 
@@ -173,7 +181,9 @@ def _details(
         yield f"The volume is thin, and its pool has room for {format_bytes(free_bytes)} more."
     else:
         yield f"{format_bytes(free_bytes)} of {format_bytes(volume.size_bytes)} are free."
-    if growth is None:
+    if days_by_writing(cluster, StoragePlace(volume.id)) is not None:
+        yield _BY_WRITING
+    elif growth is None:
         yield "Its growth isn't known. A second reading, a week or more later, shows it."
     elif days is not None:
         pace = f"{format_bytes(growth.per_day)} a day"
@@ -185,6 +195,13 @@ def _details(
 def more_space_fix(volume: Volume) -> HealthFix:
     """Return the advice that holds for every volume. Health looks for VMs to move and checkpoints to merge."""
     return HealthFix(f"Extend {volume.name}, or delete files that you no longer need.")
+
+
+def growing_vms(cluster: Cluster, place: StoragePlace) -> list[VmId]:
+    """Return the VMs that can pause when a place is full. Those whose guests write new data come first."""
+    vms = [cluster.vms[vm] for vm in place.vms_in(cluster)]
+    vms.sort(key=lambda vm: -vm.load.disk_growth_bytes_per_second.usual)
+    return _growing_in(cluster, vms, place)
 
 
 def _growing_in(cluster: Cluster, vms: Sequence[VirtualMachine], place: StoragePlace) -> list[VmId]:

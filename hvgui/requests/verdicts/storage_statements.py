@@ -11,8 +11,9 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, San, Volume, VolumeState
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.storage.space_runway import is_only_short_by_writing
 from hvgui.cluster.rules.storage.storage_access import volume_state
-from hvgui.cluster.rules.storage.volume_space import rating_of_share
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, rating_of_share
 from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.findings.parts import as_statement
@@ -113,5 +114,7 @@ def _space_statements(cluster: Cluster, volume: Volume) -> Iterator[Statement]:
     share = volume.used_bytes / max(1, volume.size_bytes)
     free = format_bytes(max(0, volume.size_bytes - volume.used_bytes))
     forecast = f"{volume.name} will be {'full' if share >= 1 else 'nearly full'}: {free} free."
+    if is_only_short_by_writing(cluster, StoragePlace(volume.id)):
+        forecast = ""  # Only the guests' writing fills it, and a job's row Afterward tells that.
     statement = as_statement(finding, Aspect.SPACE)
     yield replace(statement, forecast=forecast, amount=share, subject=volume.name, volume=volume.id)

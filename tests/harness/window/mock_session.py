@@ -67,6 +67,8 @@ class MockSession:
         """Never answered."""
         return Future()
 
+    afterward = afterward_again = whole_forecast = preview
+
     def watch_figures(self) -> Future[BalancingMetrics]:
         """Never answered."""
         return Future()

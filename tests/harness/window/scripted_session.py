@@ -73,6 +73,13 @@ class ScriptedSession:
         self.previews.append((question, future))
         return future
 
+    def afterward(self, _subject: object) -> Future[object]:
+        """Never answer. The same goes for `afterward_again`."""
+        return Future()
+
+    afterward_again = afterward
+    whole_forecast = forecast
+
     def vm_figures(self, _vm: VmId, _begin_ns: int, _end_ns: int) -> Future[object]:
         """Never answer: a script has no past. The same goes for `memory_by_vm`."""
         return Future()

@@ -14,7 +14,6 @@ from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.results.use_trend import UseTrend
 from hvgui.cluster.rules.measurements.trend import trend_of
-from hvgui.cluster.rules.storage.thin_volumes import room_bytes
 
 _DAY_SECONDS = 86_400
 _LEVEL_DAYS = 14
@@ -220,11 +219,3 @@ def past_use_of(cluster: Cluster, volume: Volume) -> UsageHistory:
     if cached is None or cached[0] is not cluster.readings:
         cached = cluster.remembered[key] = (cluster.readings, volume_history(cluster.readings, (volume.name,)))
     return cached[1]
-
-
-def days_until_full(cluster: Cluster, volume: Volume) -> float | None:
-    """Return how long the free space of a volume lasts, if its growth is known."""
-    growth = past_use_of(cluster, volume).trend
-    if growth:
-        return growth.days_until_used(room_bytes(cluster, volume))
-    return None

@@ -24,6 +24,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.finding_remarks import risks_beyond_lab, risks_of_rehearsed_moves
 from hvgui.lab.forecasts.job_caveats import loses_stored_data
 from hvgui.requests.core.problems import blockers
@@ -89,6 +90,21 @@ def _rated_after_sending(job: Job[Any], brief: Brief, harm: Harm) -> Brief:
     if job.phase.is_over:
         other_harm = replace(other_harm, slow_disks=None)
     return with_agreed_harm(rated(brief, other_harm, job.bridge.time_ns), agreed)
+
+
+def why_no_afterward(job: Job[Any]) -> str:
+    """Return what the row Afterward says without any answer."""
+    unchanged = tr("Failover, memory and space aren't affected")
+    if job.phase is not JobPhase.DRAFTING:
+        return unchanged if job.afterward.is_known and not job.phase.can_be_tried_again else tr("Not forecast")
+    draft = job.draft
+    if draft.is_checking or (draft.requests and job.forecast.is_coming):
+        return tr("Calculating...")
+    if not draft.requests:
+        return tr("Nothing changes")
+    preview = job.forecast.preview
+    has_reached_end = preview is not None and job.forecast.is_current and preview.duration_seconds is not None
+    return unchanged if has_reached_end else tr("Not forecast")
 
 
 def remaining_risks(job: Job[Any]) -> list[Remark]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from hvgui.cluster.results.afterward_answer import with_afterward
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm_answer import with_remaining_risks
 from hvgui.gui.jobs.answers.rated_answer import rated_answer, remaining_risks
@@ -33,6 +34,11 @@ def _describe_sent(job: Job[Any], view: ClusterView | None) -> Brief:
 
 def sent_answer(job: Job[Any], view: ClusterView | None) -> Brief:
     """Return the answer of a job that is running or has ended."""
+    brief = _answer_on_work(job, view)
+    return with_afterward(brief, job.afterward.answers, is_sent=True, is_done=job.phase.is_over)
+
+
+def _answer_on_work(job: Job[Any], view: ClusterView | None) -> Brief:
     if status := job.status():
         return status
     brief = _describe_sent(job, view)

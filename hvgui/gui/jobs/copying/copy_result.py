@@ -98,7 +98,8 @@ def result_text(caption: ResultCaption, answer: AnswerView) -> str:
 
 
 def _answer_lines(brief: Brief) -> list[str]:
-    lines = [brief.summary, as_sentence(brief.figures_text), *(f"•  {remark.text}" for remark in brief.remarks)]
+    lines = [brief.summary, as_sentence(brief.figures_text), brief.afterward_text]
+    lines += (f"•  {remark.text}" for remark in brief.remarks)
     return list(filter(None, lines))
 
 

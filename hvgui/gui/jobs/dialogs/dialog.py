@@ -7,19 +7,18 @@ from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
-from PySide6.QtGui import QKeyEvent, QShowEvent
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QKeyEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QDialog, QWidget
 from shiboken6 import isValid
 
 from hvgui.cluster.results.brief import Brief, Detail
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import finish_assemblies
-from hvgui.gui.jobs.answers.rated_answer import rated_answer
+from hvgui.gui.jobs.answers.rated_answer import rated_answer, why_no_afterward
 from hvgui.gui.jobs.answers.sent_answer import sent_answer
 from hvgui.gui.jobs.answers.unknowns import Offer, offer_for, with_unknowns
 from hvgui.gui.jobs.copying.copy_result import CopyResultButton, ResultCaption, caption_result
@@ -30,20 +29,21 @@ from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, resuming_vms
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.refusals.cure_search import CURED_CODES, CureSearch
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, above_picture, first_refused
 from hvgui.gui.jobs.refusals.remedies import RemedyDialog, RemedyJob
-from hvgui.gui.jobs.refusals.slow_disk_cure import SlowDiskCure, slows_other_vms
 from hvgui.gui.jobs.refusals.view import RefusalView
 from hvgui.gui.model.labels.remarks import not_checked_detail
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.seen import is_seen
+from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.announcer import is_screen_reader_on
 from hvgui.gui.widgets.copy_powershell import NO_COMMANDS, Copyable
 from hvgui.gui.widgets.dialogs import Page, anyway
-from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
+from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, SIZE, GraphDialog
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 from hvgui.requests.conditions.condition import Fix
@@ -68,6 +68,8 @@ class JobDialog(GraphDialog, Generic[J]):
     pictures_refusals: ClassVar[bool] = False
     """If so, a refusal replaces or dims its picture. Other dialogs show what is wrong in their own."""
     offers_copy_result: ClassVar[bool] = False
+    has_afterward: ClassVar[bool] = False
+    """If so, its band has the row Afterward from the start. Other dialogs get it with their first answer to it."""
 
     def __init__(
         self, context: CommandContext, job: J, page: Page, graphs: QWidget, form_width: int = FORM_WIDTH
@@ -99,8 +101,8 @@ class JobDialog(GraphDialog, Generic[J]):
         self.refusal.cure_chosen.connect(self.apply_fix)
         self.answer.column.insertWidget(self.answer.column.indexOf(graphs), self.refusal, 1)
         self._refusal_revision = 0
-        self._slow_disk_cure = SlowDiskCure(job, self)
-        self._slow_disk_cure.found.connect(self.redraw_soon)
+        self._cure_search = CureSearch(job, self)
+        self._cure_search.found.connect(self.redraw_soon)
         self._refused_dialog: QDialog | None = None
         """The dialog whose refusal this job cures."""
         self.buttons = JobButtons(self)
@@ -114,7 +116,21 @@ class JobDialog(GraphDialog, Generic[J]):
         self.buttons.real_step.clicked.connect(self._ask_for_real_step)
         self.buttons.stop.clicked.connect(self.cancel_job)
         self.buttons.skip.clicked.connect(job.skip_ahead)
+        if self.has_afterward:
+            self.banner.keep_room_for_afterward()
         self.lay_out(self.buttons)
+
+    @property
+    def opening_size(self) -> QSize:
+        """The row Afterward takes no height from the graphs."""
+        return super().opening_size + QSize(0, self.banner.afterward.row_height if self.has_afterward else 0)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """On a low screen, the graphs need the height of the row Afterward."""
+        super().resizeEvent(event)
+        min_height = SIZE.height() * text_scale(self) + self.banner.afterward.row_height
+        is_low = self.height() < min(min_height, self.opening_size.height())
+        self.banner.shrink_afterward(is_only_signs=is_low and not self.fits_contents)
 
     # What each kind of dialog adds
 
@@ -152,8 +168,8 @@ class JobDialog(GraphDialog, Generic[J]):
 
     def remedy_for(self, brief: Brief) -> Fix | None:
         """Return the remedy for the problem that the answer leads with."""
-        if brief.code == SLOW_DISKS:
-            return self._slow_disk_cure.best
+        if brief.code in CURED_CODES:
+            return self._cure_search.best
         if brief.code not in self._fixes:
             self._fixes[brief.code] = self.job.draft.fix_for(self.job.cluster, brief.code)
         view = self.context.cluster_view
@@ -358,7 +374,7 @@ class JobDialog(GraphDialog, Generic[J]):
             self._rating = brief.rating
             self._full_place = full_place
             self.show_buttons()
-        self._look_for_cure_of_slow_disks(brief)
+        self._look_for_cure(brief)
         offer = None
         if self.job.phase is JobPhase.DRAFTING and not self.job.why_frozen():
             offer = self._offer_for(brief)
@@ -368,6 +384,9 @@ class JobDialog(GraphDialog, Generic[J]):
                 self.refusal.offer_other_cure(offer.label if offer else "")
             checks = (detail for detail in (self._what_was_checked, self._not_checked) if detail.lines)
             brief = replace(brief, details=(*checks, *brief.details))
+        if brief.afterward:
+            self.banner.keep_room_for_afterward()
+        self.banner.afterward.show_placeholder(why_no_afterward(self.job))
         self.banner.show_running(is_running=self.job.phase.is_active)
         offer = self._offer_to_extend() or offer
         if brief != self.answer.brief:
@@ -378,14 +397,14 @@ class JobDialog(GraphDialog, Generic[J]):
         else:
             self.banner.offer_remedy(offer.label, offer.apply)
 
-    def _look_for_cure_of_slow_disks(self, brief: Brief) -> None:
+    def _look_for_cure(self, brief: Brief) -> None:
         job = self.job
-        is_due = brief.code == SLOW_DISKS and job.phase is JobPhase.DRAFTING and not job.why_frozen()
+        is_due = brief.code in CURED_CODES and job.phase is JobPhase.DRAFTING and not job.why_frozen()
         harm = job.harm() if is_due else None
-        if harm is not None and slows_other_vms(harm):
-            self._slow_disk_cure.search(job.draft, harm)
+        if harm is not None and harm.rating is Rating.WARNING:
+            self._cure_search.search(job.draft, harm, brief.code)
         else:
-            self._slow_disk_cure.stop()
+            self._cure_search.stop()
 
     def _offer_for(self, brief: Brief) -> Offer | None:
         fix = self.remedy_for(brief)
@@ -469,6 +488,6 @@ class JobDialog(GraphDialog, Generic[J]):
         was_open = self._is_open
         self._is_open = False
         if was_open and isValid(self.job):
-            self._slow_disk_cure.stop()
+            self._cure_search.stop()
             self.job.unwatch()
         super().done(result)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.afterward import one_for_each_question
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, CautionDetail, Detail, Remark, brief_of, extended, rests_on, sentences_of
 from hvgui.cluster.results.harm_answer import DATA_LOSS
@@ -41,7 +42,8 @@ def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Rem
     """Return the answer. Its color is never better than that of the job, or of the cluster afterward."""
     predicted = _describe_changes(proposal, cluster) if proposal.differences else _describe_work(proposal, cluster)
     brief = Brief(predicted.sentence, before_a_step(predicted.rating), outcome=predicted.outcome)
-    brief = replace(brief, figures=predicted.figures)
+    answers = () if proposal.forecast is None else proposal.forecast.harm.afterward
+    brief = replace(brief, figures=predicted.figures, afterward=one_for_each_question(answers))
     brief = extended(brief, _list_remarks(proposal, predicted, cluster), _list_details(proposal, cluster))
     brief = _add_verdict_afterward(brief, proposal)
     if job_verdict is not None and before_a_step(job_verdict.rating).rank > brief.rating.rank:

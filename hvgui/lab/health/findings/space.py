@@ -25,6 +25,7 @@ from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.use_trend import UseRise
 from hvgui.cluster.rules.measurements.usage_history import past_use_of, volume_trend
 from hvgui.cluster.rules.storage.pool_health import present_outage
+from hvgui.cluster.rules.storage.space_runway import is_only_short_by_writing
 from hvgui.cluster.rules.storage.thin_volumes import room_bytes
 from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, room_limit
 from hvgui.cluster.rules.vms.checkpoint_age import checkpoint_age
@@ -148,6 +149,8 @@ def _volume_space_finding(
     finding = full_volume(cluster, volume)
     if finding is None:
         return _rising_volume_finding(volume, rise, free_bytes) if rise else None
+    if is_only_short_by_writing(cluster, StoragePlace(volume.id)):
+        return finding  # The fixes below make room for the growth that a history shows.
     growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
     if rise and rise.is_pace:
         growth_bytes = min(growth_bytes, free_bytes + RISE_SHARE * volume.size_bytes)

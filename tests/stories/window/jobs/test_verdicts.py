@@ -37,14 +37,15 @@ def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, fu
     page.window().close()
 
 
-def test_migration_that_costs_n_minus_1_says_so_in_its_second_line(qtbot: QtBot, furnished: Furnish) -> None:
+def test_migration_that_costs_n_minus_1_is_amber_and_names_the_node(qtbot: QtBot, furnished: Furnish) -> None:
     # The other nodes only have room for VM00 as long as NODE3 is empty.
     app = furnished(
         small_record((small_vm(0, 0, gigabytes=24), small_vm(1, 1, gigabytes=8), small_vm(2, 1, gigabytes=8)), nodes=3)
     )
     right_click(qtbot, app, vm_ref(cluster_of(app).vms_on(NodeId(1))[0]), "Live migrate...")
     dialog = visible_widget(app, MigrateDialog)
-    qtbot.waitUntil(lambda: "won't sustain a node failure: if NODE1 fails" in dialog.answer.brief.outcome)
-    assert dialog.banner.property("tone") == "good"
+    qtbot.waitUntil(lambda: "could no longer sustain a node failure. If NODE1 fails" in dialog.answer.brief.sentence)
+    assert dialog.banner.property("tone") == "warning"
+    assert dialog.answer.text.count("node failure") == 1
     assert dialog.answer.brief.details[-1].lines[0].startswith("Assumed: ")
     dialog.reject()

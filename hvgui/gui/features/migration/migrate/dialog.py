@@ -86,6 +86,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
     remembers_size = True
     pictures_refusals = True
     offers_copy_result = True
+    has_afterward = True
 
     def __init__(self, context: CommandContext, job: MigrateJob, page: MigratePage, graphs: MigrationGraphs) -> None:
         super().__init__(context, job, page, graphs)
@@ -233,7 +234,8 @@ class MigrateDialog(JobDialog[MigrateJob]):
 
     def _restore_size(self) -> None:
         share_of_screen = self.screen().availableSize() * _SHARE_OF_SCREEN
-        self.resize(share_of_screen.boundedTo(_LARGEST_AT_FIRST).expandedTo(SIZE * text_scale(self)))
+        smallest = SIZE * text_scale(self) + QSize(0, self.banner.afterward.row_height)
+        self.resize(share_of_screen.boundedTo(_LARGEST_AT_FIRST).expandedTo(smallest))
         self.restoreGeometry(remembered_bytes(_GEOMETRY_KEY))
         shrink_to_screen(self)
         self._first_size = self.size()

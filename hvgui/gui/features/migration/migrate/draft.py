@@ -7,16 +7,22 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.availability import FEW
-from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.gui.jobs.draft import MAX_OTHER_NODES, Alternative, CheckedRequest, Draft, Ladder
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.migration import Migration, MigrationChoices, PlannedMigration, cpu_shares, planning
 from hvgui.gui.model.scheduling.slices import Slices
+from hvgui.gui.style.translate import tr
+from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.conditions.condition import Fix
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -53,6 +59,24 @@ class MigrateDraft(Draft):
         if vm not in self.plans or self.is_blocked(vm):
             return None
         return self.plans[vm].request
+
+    def cures(self, cluster: Cluster, question: StandingQuestion) -> Iterator[Ladder | None]:
+        """Yield the best other nodes. VMs that each go to their own best node have no better one."""
+        del question
+        targets = {request.to for request in self.requests}
+        has_all_vms = len(self.requests) == len(self.plans) and all(vm in cluster.vms for vm in self.plans)
+        if len(targets) != 1 or not has_all_vms:
+            return
+        count = 0
+        for node in HostRatings(cluster).ranked(cluster.vms[self.requests[0].vm]):
+            requests = tuple(replace(request, to=node) for request in self.requests)
+            if node in targets or any(request.refusals(cluster) for request in requests[:FEW]):
+                yield None
+                continue
+            yield [Alternative(Fix(tr("Use {node}", node=cluster.nodes[node].name), instead=requests[0]), requests)]
+            count += 1
+            if count == MAX_OTHER_NODES:
+                return
 
 
 class MigrationPlanner(QObject):

@@ -14,6 +14,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.new_files import new_root
+from hvgui.cluster.rules.storage.space_runway import fills_space, stored_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -113,8 +114,15 @@ class MoveStorageForm(JobForm):
         is_unread = any(source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in vms)
         is_assumed = any(made_up_bytes(cluster, vm) for vm in vms)
         local = local_destination(cluster, writer, vms[0])
+        writing = [vm for vm in vms if fills_space(vm)]
         options = volume_options(
-            cluster, needed_bytes, writer, places=places, present_bytes=self._bytes_by_place, local=local
+            cluster,
+            needed_bytes,
+            writer,
+            places=places,
+            present_bytes=self._bytes_by_place,
+            local=local,
+            planned_in=lambda place: [stored_in(vm, place) for vm in writing],
         )
         self._chooser.offer(options, may_need_more=is_unread, is_need_assumed=is_assumed)
 

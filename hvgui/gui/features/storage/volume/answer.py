@@ -11,15 +11,14 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.measurements.usage_history import past_use_of
-from hvgui.cluster.rules.storage.volume_space import PlaceSize, rating_of_share
-from hvgui.cluster.values.calendar import span_text
+from hvgui.cluster.rules.storage.space_runway import FORESEEABLE_DAYS, runway_text, space_runway
+from hvgui.cluster.rules.storage.volume_space import PlaceSize, StoragePlace, rating_of_share, rating_of_space
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.space.space_parts import SpacePicture
 from hvgui.gui.space.storage_paths import StorageReach
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
-_FORESEEABLE_DAYS = 3 * 365
 _LUN_SENTENCES = {
     LunUse.AVAILABLE: "{lun} is available storage. Add it to Cluster Shared Volumes, so that all nodes can use it.",
     LunUse.WITNESS: "{lun} is the disk witness. It has a vote in the quorum, and stores no VMs.",
@@ -108,23 +107,20 @@ def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) ->
         )
         return VolumeAnswer(sentence, Rating.UNKNOWN)
     room_bytes = space.size.room_bytes
-    trend = past_use_of(cluster, volume).trend
+    runway = space_runway(cluster, StoragePlace(volume.id))
     rating = Rating.GOOD
-    if trend is not None:
-        days = trend.days_until_used(room_bytes)
-        outlook = tr("At its present growth, that lasts for years.")
-        if days is not None and days < _FORESEEABLE_DAYS:
-            outlook = tr("At its present growth, that lasts about {time}.", time=span_text(days))
-    elif cluster.collected:
+    if runway is None or not (runway.knows_all_growth or runway.is_short):
         outlook = tr("How long that lasts isn't known. A second reading, a week or more later, shows it.")
         rating = Rating.UNKNOWN
+    elif runway.days < FORESEEABLE_DAYS:
+        outlook = tr("At its present growth, that lasts about {time}.", time=runway_text(runway.days))
+        rating = rating_of_space(space.size.used_share, runway.days)
+    elif past_use_of(cluster, volume).trend is not None or space.growth_bytes > room_bytes:
+        outlook = tr("At its present growth, that lasts for years.")
     elif not cluster.vms_on_volume(volume.id):
         outlook = tr("No VM is stored on it yet.")
-    elif space.growth_bytes <= room_bytes:
-        outlook = tr("That's enough for all its disks to grow to their full size.")
     else:
-        outlook = tr("Its disks can outgrow that, and it isn't known how soon.")
-        rating = Rating.UNKNOWN
+        outlook = tr("That's enough for all its disks to grow to their full size.")
     room = tr("{volume} has room for {size} more.", volume=volume.name, size=format_bytes(room_bytes))
     return VolumeAnswer(f"{room} {outlook}", rating)
 

@@ -14,7 +14,7 @@ from hvgui.gui.features.vms.import_vm.answer import answer_of, destination_text,
 from hvgui.gui.features.vms.import_vm.form import ImportForm
 from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
 from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy, list_new_ids
-from hvgui.gui.features.vms.import_vm.job import ImportDraft, ImportJob, PlaceFix
+from hvgui.gui.features.vms.import_vm.job import CountFix, ImportDraft, ImportJob, NodeFix, PlaceFix
 from hvgui.gui.features.vms.import_vm.screen import GuestScreen, ScreenView, original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
 from hvgui.gui.jobs.backends.backend import ButtonState
@@ -98,6 +98,7 @@ class ImportDialog(JobDialog[ImportJob]):
 
     pictures_refusals = True
     offers_copy_result = True
+    has_afterward = True
 
     def __init__(self, context: CommandContext, job: ImportJob, page: ImportPage) -> None:
         picture = PictureArea()
@@ -140,6 +141,10 @@ class ImportDialog(JobDialog[ImportJob]):
         if isinstance(fix, PlaceFix):
             self.form.keeps_places.value = False
             self.form.place.value = fix.place
+        elif isinstance(fix, NodeFix):
+            self.form.node.value = fix.node
+        elif isinstance(fix, CountFix):
+            self.form.count.value = fix.count
 
     def fill_form(self, request: Request) -> None:
         if isinstance(request, ImportVm | CloneVm):

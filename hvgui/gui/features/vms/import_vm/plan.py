@@ -220,9 +220,10 @@ class CopyPlanning:
         return model
 
     def _in_order(self, targets: list[Target], model: VirtualMachine) -> tuple[Target, ...]:
-        def rank(target: Target) -> tuple[bool, bool, float, bool]:
+        def rank(target: Target) -> tuple[bool, bool, float, bool, bool]:
             is_unfit = any(node_problems(self._cluster, model, target.node))
-            return not target.is_suitable, is_unfit, -target.stars, target.node != self._choices.shown_node
+            is_another = target.node != self._choices.shown_node
+            return not target.is_suitable, is_unfit, -target.stars, target.drawbacks.starves_guests, is_another
 
         return tuple(sorted(best_first(targets), key=rank))
 

@@ -29,6 +29,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
 
     pictures_refusals = True
     offers_copy_result = True
+    has_afterward = True
 
     def __init__(self, context: CommandContext, job: MemoryJob, form: MemoryForm, graphs: MemoryGraphs) -> None:
         self.form = form

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, LunUse, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage.space_runway import disk_in
 from hvgui.cluster.rules.storage.storage_access import lun_access
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -24,10 +25,19 @@ from hvgui.requests.checks.disk_slots import likely_dvd_slots, places, slot_text
 from hvgui.requests.checks.volume_choice import VolumeOption, local_destination, volume_options
 
 
-def ranked_places(cluster: Cluster, vm: VirtualMachine, needed_bytes: int) -> list[VolumeOption]:
-    """Return where the VM could have new files, best first."""
+def ranked_places(
+    cluster: Cluster, vm: VirtualMachine, needed_bytes: int, growing_sizes_bytes: Sequence[int] = ()
+) -> list[VolumeOption]:
+    """Return where the VM could have new files, best first. `growing_sizes_bytes`: those of new dynamic disks."""
+
+    def planned_in(place: StoragePlace) -> list[VirtualMachine]:
+        disks = (VirtualDisk("", size_bytes=size_bytes, kind=DiskKind.DYNAMIC) for size_bytes in growing_sizes_bytes)
+        return [replace(vm, disks=(*vm.disks, *(disk_in(disk, place) for disk in disks)))]
+
     local = local_destination(cluster, vm.owner, vm)
-    options = volume_options(cluster, needed_bytes, vm.owner, vm, _storage_places(cluster, vm), local=local)
+    options = volume_options(
+        cluster, needed_bytes, vm.owner, vm, _storage_places(cluster, vm), local=local, planned_in=planned_in
+    )
     if cluster.is_standalone:
         return options
     # A disk that fits on no volume must not slip onto the node's own disk unnoticed.

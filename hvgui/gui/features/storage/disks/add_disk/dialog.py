@@ -41,6 +41,7 @@ class AddDiskDialog(JobDialog[AddDiskJob]):
 
     pictures_refusals = True
     offers_copy_result = True
+    has_afterward = True
 
     def __init__(self, context: CommandContext, job: AddDiskJob, form: AddDiskForm, graphs: AddDiskGraphs) -> None:
         super().__init__(context, job, form, PictureArea(graphs))

@@ -94,6 +94,13 @@ class DiskEntry(msgspec.Struct, frozen=True):
             return 0
         return self.count * first_file_bytes(self.kind, self.size_bytes)
 
+    @property
+    def growing_sizes_bytes(self) -> list[int]:
+        """The size of each of its disks whose file grows as the guest writes."""
+        if not self.has_size or self.kind is not DiskKind.DYNAMIC:
+            return []
+        return [self.size_bytes] * self.count
+
     def names(self) -> list[str]:
         """Return a name for each new disk: `data-disk3` continues with `data-disk4`, `data` becomes `data-1`."""
         if self.count == 1 or not self.name:

@@ -1,0 +1,86 @@
+"""How long the space lasts: by hand, in the engine, and in every place that tells it."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+
+from hvgui.cluster.rules.storage.space_runway import runway_text, space_runway, stored_in
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.units import GIB
+from hvgui.lab.capacity.report import capacity_report
+from hvgui.requests.checks.volume_choice import volume_option, volume_options
+from tests.harness.answers.left_behind import filling_volume, lab_of, nodes_of, with_growing_disks, writing_vm
+
+GB_A_DAY = 86_400 * 1e6 / GIB
+"""What 1 MB/s comes to."""
+
+
+def place_in(lab) -> StoragePlace:
+    return StoragePlace(lab.volumes["Volume1"].id)
+
+
+def days_in(lab) -> float:
+    return space_runway(lab.world.cluster, place_in(lab)).days
+
+
+def test_disk_that_reaches_its_size_stops_filling_the_volume() -> None:
+    lab = lab_of(nodes_of("AB") + writing_vm("SMALL", "A", 3) + writing_vm("LARGE", "A", 1))
+    lab = with_growing_disks(lab, {"SMALL": 70, "LARGE": 2000}, free_gb=260)
+
+    # SMALL adds its last 60 GB, and LARGE the other 200.
+    assert days_in(lab) == pytest.approx(200 / GB_A_DAY)
+
+
+def test_guest_that_is_off_writes_nothing() -> None:
+    lab = filling_volume()
+    lab.ask("turn-off", vm="LOG")
+
+    assert days_in(lab) == math.inf
+
+
+def test_checkpoint_fills_a_volume_when_the_engine_does() -> None:
+    vm = '[[vm]]\nname = "SQL"\nnode = "A"\nmemory = "2 GB"\ndisk = "500 GB"\nload = { disk_iops = 2 }\n'
+    lab = with_growing_disks(lab_of(nodes_of("AB", profile="2022") + vm), {}, free_gb=40)
+    lab.ask("take-snapshot", vm="SQL")
+    lab.run_until_idle()
+    days = days_in(lab)
+
+    lab.run(days=0.95 * days)
+    assert lab.vms["SQL"].is_running
+    lab.run(days=0.1 * days)
+    assert lab.vms["SQL"].lacks_room
+
+
+def test_list_of_volumes_job_health_and_capacity_agree() -> None:
+    lab = filling_volume(free_gb=400)
+    disks = [{"kind": "fixed", "name": "more", "size": "240 GB", "volume": "Volume1"}]
+    option = volume_option(lab.world.cluster, place_in(lab), 240 * GIB)
+    (answer,) = lab.forecast("add-disks", vm="APP", disks=disks).brief.afterward
+    lab.ask("add-disks", vm="APP", disks=disks)
+    lab.run_until_idle()
+
+    (finding,) = (finding for finding in lab.health().findings if finding.key.startswith("volume-full"))
+    (volume,) = (resource for resource in capacity_report(lab.world.cluster).resources if resource.kind == "volume")
+    days = pytest.approx(160 / GB_A_DAY, rel=0.01)
+    assert [option.days_left, answer.after, finding.days_left, volume.runway.days] == [days] * 4
+    assert option.rating is answer.rating
+
+
+def test_list_of_volumes_counts_what_an_arriving_guest_writes() -> None:
+    lab = lab_of(nodes_of("AB") + writing_vm("APART", "A", 2, 'storage = "lun"') + writing_vm("APP", "B", 0))
+    lab = with_growing_disks(lab, {"APART": 900}, free_gb=210)
+    cluster = lab.world.cluster
+    vm = cluster.vms[lab.vms["APART"].id]
+
+    (option,) = volume_options(cluster, 10 * GIB, planned_in=lambda place: [stored_in(vm, place)])
+
+    assert option.days_left == pytest.approx(200 / (2 * GB_A_DAY))
+
+
+@pytest.mark.parametrize(
+    ("days", "text"), [(0.0, "1 minute"), (0.02, "29 minutes"), (1 / 24, "1 hour"), (1.25, "30 hours"), (9.2, "9 days")]
+)
+def test_short_times_are_told_in_hours_and_minutes(days: float, text: str) -> None:
+    assert runway_text(days) == text

@@ -1,0 +1,203 @@
+"""What a lasting job leaves behind, as Python gets it. `test_afterward_holds.py` compares random jobs with the lab."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui import Lab
+from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
+from hvgui.cluster.results.harm_answer import LOST_REDUNDANCY
+from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
+from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.requests.core.lasting import LASTING_REQUESTS
+from hvgui.requests.verdicts.afterward import judge_again
+from tests.harness.answers.left_behind import (
+    dynamic_vm,
+    filling_volume,
+    lab_of,
+    nodes_of,
+    shared_peak,
+    static_vm,
+    two_full_nodes,
+)
+
+FAILOVER, MEMORY, SPACE = StandingQuestion
+GB_A_DAY = 86_400 * 1e6 / GIB
+"""What 1 MB/s comes to."""
+
+
+def row_of(forecast) -> dict[StandingQuestion, AfterwardAnswer]:
+    return {answer.question: answer for answer in forecast.brief.afterward}
+
+
+def fixed_disk(gigabytes: int) -> dict:
+    return {"vm": "APP", "disks": [{"kind": "fixed", "name": "more", "size": f"{gigabytes} GB", "volume": "Volume1"}]}
+
+
+def test_every_lasting_request_exists() -> None:
+    assert REQUEST_TYPES.keys() >= LASTING_REQUESTS
+
+
+# Failover
+
+
+def test_start_that_ends_failover_is_amber_and_says_so_once() -> None:
+    forecast = two_full_nodes().forecast("start", vm="BIG")
+
+    assert (forecast.brief.rating, forecast.brief.code) == (Rating.WARNING, FAILOVER.value)
+    assert (row_of(forecast)[FAILOVER].before, row_of(forecast)[FAILOVER].after) == (0, 1)
+    assert forecast.brief.text.count("sustain a node failure") == 1
+    assert str(forecast).count("sustain a node failure") == 1
+
+
+def test_copy_that_fits_after_a_failure_is_green_with_three_check_marks() -> None:
+    forecast = two_full_nodes().forecast("clone-vm", vm="WEB", name="WEB2", then_start=True, generalised=True)
+
+    assert [answer.rating for answer in forecast.brief.afterward] == [Rating.GOOD] * 3
+    assert forecast.harm.rating is Rating.GOOD
+
+
+def test_lack_of_failover_from_before_is_shown_and_does_not_color_the_job() -> None:
+    lab = two_full_nodes()
+    lab.ask("start", vm="BIG")
+    lab.run_until_idle()
+
+    forecast = lab.forecast("live-migrate", vm="WEB", to="B")
+
+    assert forecast.brief.rating is Rating.GOOD
+    assert row_of(forecast)[FAILOVER].rating is NEUTRAL
+    assert row_of(forecast)[FAILOVER].short_text.endswith("as before")
+
+
+def test_more_static_memory_can_end_failover() -> None:
+    forecast = two_full_nodes().forecast("set-memory", vm="WEB", memory={"startup": "16 GB"})
+
+    assert row_of(forecast)[FAILOVER].warns
+
+
+def test_drain_is_not_lasting_and_keeps_its_note() -> None:
+    forecast = two_full_nodes().forecast("drain-node", node="A")
+
+    assert not forecast.brief.afterward
+    assert LOST_REDUNDANCY in [remark.code for remark in forecast.brief.remarks]
+
+
+def test_warning_on_failover_ends_with_its_cure() -> None:
+    lab = two_full_nodes()
+    answers = lab.forecast("start", vm="BIG").harm.afterward
+    lab.ask("start", vm="BIG")
+    lab.run_until_idle()
+    assert judge_again(answers, lab.world.cluster)[0].warns
+
+    lab.ask("turn-off", vm="WEB")
+
+    assert judge_again(answers, lab.world.cluster)[0].rating is Rating.GOOD
+
+
+# Memory
+
+
+def test_migration_onto_a_shared_peak_names_what_the_guests_then_get() -> None:
+    forecast = shared_peak().forecast("live-migrate", vm="RDS2", to="A")
+
+    assert (forecast.brief.rating, forecast.brief.code) == (Rating.WARNING, MEMORY.value)
+    answer = row_of(forecast)[MEMORY]
+    # Three guests need 78 GB, and share 62.
+    assert answer.after == pytest.approx(1 - 62 / 78, abs=0.005)
+    assert answer.short_text.startswith("A lacks 16")
+    assert "around 14:00" in answer.forecast
+    assert SPACE not in row_of(forecast), "a migration doesn't touch the space"
+
+
+def test_guests_that_take_turns_do_not_warn() -> None:
+    vms = dynamic_vm("DAY", "A", 6, 40, 14) + dynamic_vm("NIGHT", "B", 6, 40, 2)
+    lab = lab_of(nodes_of("ABC") + vms)
+
+    assert row_of(lab.forecast("live-migrate", vm="NIGHT", to="A"))[MEMORY].rating is Rating.GOOD
+
+
+def test_larger_buffer_that_starves_neighbors_warns_in_the_check_and_in_the_row() -> None:
+    demands_gb = {"APP": 16, "SQL": 20, "WEB": 16}
+    lab = lab_of(nodes_of("AB") + "".join(dynamic_vm(name, "A", need, need) for name, need in demands_gb.items()))
+    lab.run(minutes=3)
+
+    forecast = lab.forecast("set-memory", vm="APP", memory={"buffer_percent": 200})
+
+    assert "unmet-demand" in [problem.code for problem in forecast.problems], "programs keep that code"
+    assert forecast.brief.code == MEMORY.value
+    assert "unmet-demand" not in [remark.code for remark in forecast.brief.remarks], "it would say the same"
+    lab.ask("set-memory", vm="APP", memory={"buffer_percent": 200})
+    lab.run(minutes=4)
+    assert row_of(forecast)[MEMORY].after == pytest.approx(1 - lab.vms["SQL"].assigned_bytes / (20 * GIB), abs=0.002)
+
+
+def test_guest_that_was_as_short_on_its_old_node_does_not_color_its_move() -> None:
+    lab = lab_of(nodes_of("ABC", 32) + dynamic_vm("BIG", "A", 6, 40))
+
+    forecast = lab.forecast("live-migrate", vm="BIG", to="B")
+
+    assert row_of(forecast)[MEMORY].rating is NEUTRAL
+    assert forecast.brief.rating is Rating.GOOD
+
+
+def test_best_first_avoids_the_node_that_is_emptiest_at_night_and_short_at_the_peak() -> None:
+    vms = dynamic_vm("RDS0", "A", 3, 26) + dynamic_vm("RDS1", "A", 3, 26) + dynamic_vm("RDS2", "B", 3, 26)
+    lab = lab_of(nodes_of("ABC") + vms + static_vm("SQL", "C", 30))
+    cluster = lab.world.cluster
+    vm = cluster.vms[lab.vms["RDS2"].id]
+    a, _, c = cluster.nodes
+    assert cluster.free_bytes_on(a) > cluster.free_bytes_on(c)
+
+    assert [target.node for target in rate_targets(cluster, vm.id)] == [c, a]
+    assert HostRatings(cluster).ranked(vm) == [c, a]
+    copy = replace(vm, id=99, name="COPY")
+    assert HostRatings(cluster).for_new(copy)[-1].node == a
+    assert a not in HostRatings(cluster).spread(copy, 2)
+
+
+# Space
+
+
+@pytest.mark.parametrize(("gigabytes", "rating"), [(40, Rating.GOOD), (60, Rating.WARNING), (150, Rating.WARNING)])
+def test_fixed_disk_warns_once_it_takes_a_quarter_of_the_time(gigabytes: int, rating: Rating) -> None:
+    forecast = filling_volume(free_gb=200).forecast("add-disks", **fixed_disk(gigabytes))
+
+    assert forecast.brief.rating is rating
+    (answer,) = forecast.brief.afterward
+    assert answer.after == pytest.approx((200 - gigabytes) / GB_A_DAY, rel=0.01)
+    assert answer.before == pytest.approx(200 / GB_A_DAY, rel=0.01)
+
+
+def test_warning_on_space_names_the_vm_that_pauses_and_promises_nothing_to_others() -> None:
+    forecast = filling_volume(free_gb=200).forecast("add-disks", **fixed_disk(150))
+
+    assert forecast.brief.sentence == "Volume1 would be full in about 15 hours. LOG would then pause."
+    assert "shouldn't notice" not in forecast.brief.text
+
+
+def test_volume_that_still_lasts_two_months_gets_a_check_mark() -> None:
+    lab = filling_volume(free_gb=3000)
+
+    (answer,) = lab.forecast("add-disks", **fixed_disk(500)).brief.afterward
+
+    assert (answer.rating, answer.after) == (Rating.GOOD, math.inf), "the disk that grows has only 2,000 GB"
+
+
+# What isn't known
+
+
+@pytest.mark.thorough
+def test_growth_that_was_not_read_gets_no_check_mark_and_no_color() -> None:
+    lab = Lab.inventory("resources/samples/one-host.json")
+    vm = next(vm for vm in lab.vms if vm.is_running and vm.generation == 2)
+
+    forecast = lab.forecast("take-snapshot", vm=vm.name)
+
+    (answer,) = forecast.brief.afterward
+    assert (answer.question, answer.rating, answer.after) == (SPACE, Rating.UNKNOWN, None)
+    assert forecast.brief.code != SPACE.value
