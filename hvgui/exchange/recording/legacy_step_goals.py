@@ -23,8 +23,12 @@ from hvgui.exchange.recording.step_records import (
 
 
 def upgrade_step(record: StepRecord) -> StepRecord:
-    """Return a record whose goal has its facts. Those of version 3 stay as they are."""
-    if not isinstance(record, SentStep) or record.goal.facts:
+    """Return a record whose goal has its facts, and which says itself whether its VM had a heartbeat."""
+    if not isinstance(record, SentStep):
+        return record
+    if record.place is not None and record.place.awaits_heartbeat and record.stops_vm:
+        record = replace(record, had_heartbeat=True)
+    if record.goal.facts:
         return record
     return replace(record, goal=replace(record.goal, facts=tuple(_earlier_facts(record.goal))))
 

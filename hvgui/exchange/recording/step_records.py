@@ -50,6 +50,8 @@ SHUTDOWN_KINDS = (RealStepKind.SHUT_DOWN, RealStepKind.FORCE_SHUT_DOWN)
 REVERTING_KINDS = (RealStepKind.REVERT, RealStepKind.APPLY_CHECKPOINT)
 STOPPING_KINDS = (*SHUTDOWN_KINDS, *REVERTING_KINDS, RealStepKind.TURN_OFF, RealStepKind.SAVE)
 """The kinds of steps that stop a VM if it's running."""
+INTERRUPTING_KINDS = (*STOPPING_KINDS, RealStepKind.PAUSE, RealStepKind.RESET)
+"""The kinds of steps after which a running VM isn't up."""
 
 
 class FactSubject(enum.Enum):
@@ -144,7 +146,9 @@ class SequencePlace(msgspec.Struct, frozen=True, omit_defaults=True):
     earlier_titles: tuple[str, ...] = ()
     later_goals: tuple[StepGoal, ...] = ()
     awaits_heartbeat: bool = False
-    """Whether the step's VM had a heartbeat before it was stopped, so that it's only back when that is."""
+    """Only in recordings before version 6, in place of `SentStep.had_heartbeat`."""
+    started_vm: str = ""
+    """The last VM that the sequence has started, with this step or before. It only ends when that VM is up."""
 
 
 class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
@@ -168,6 +172,13 @@ class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
     """Whether a failure stays open until a `FailureClosed`. False before version 4, which had no such record."""
     range_seconds: tuple[float, float] | None = None
     """The fast and the slow end of the forecast, where the cluster's speed is a guess."""
+    had_heartbeat: bool = False
+    """Whether the step interrupts a VM that had a heartbeat, so that the VM is only up again when that is back."""
+
+    @property
+    def interrupts_vm(self) -> bool:
+        """Return whether the step stops, pauses or resets a VM."""
+        return self.stops_vm or self.goal.kind in (RealStepKind.PAUSE, RealStepKind.RESET)
 
 
 class ScriptEnd(enum.Enum):
@@ -275,11 +286,20 @@ class SequenceBreak(msgspec.Struct, frozen=True, omit_defaults=True, tag="break"
     """Whether the user has asked for the end between two VMs, so that nothing has gone wrong."""
 
 
-class FailureClosed(msgspec.Struct, frozen=True, tag="closed"):
+class SequenceFinished(msgspec.Struct, frozen=True, tag="finished"):
+    """The last VM that a sequence has started is up. `id` is that of its last step."""
+
+    time_ms: int
+    id: str
+
+
+class FailureClosed(msgspec.Struct, frozen=True, omit_defaults=True, tag="closed"):
     """The failure of a step or of its sequence has been fixed, or the user has dismissed it."""
 
     time_ms: int
     id: str
+    is_dismissed: bool = False
+    """False before version 6."""
 
 
 class RecheckState(enum.Enum):
@@ -316,7 +336,8 @@ class FailureChecked(msgspec.Struct, frozen=True, omit_defaults=True, tag="check
     """The errors that its nodes have logged about its VMs while it ran."""
 
 
-StepRecord = SentStep | StepAnswer | StepEnd | SequenceBreak | FailureClosed | FailureChecked
+LaterRecord = StepAnswer | StepEnd | SequenceBreak | SequenceFinished | FailureClosed | FailureChecked
+StepRecord = SentStep | LaterRecord
 
 
 def memory_values(memory: MemorySettings) -> dict[str, str]:

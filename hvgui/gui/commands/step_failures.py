@@ -49,7 +49,7 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
     rating = worst_rating(rating, Rating.WARNING)
     headline = f"{state}: {step.sent.title}."
     if step.state is RealStepState.DONE:
-        headline = tr("The steps ended early.")
+        headline = tr("The steps ended early." if step.missed_goals else "A VM didn't come up after the steps.")
     why_failed = "\n".join(step.failure_paragraphs)
     vm = _find_stopped_vm(step, bridge)
     if vm is None:

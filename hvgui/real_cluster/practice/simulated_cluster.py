@@ -72,6 +72,7 @@ class SimulatedCluster:
         """Each node as the cluster knows it, which is a few heartbeats behind when it fails."""
         self._started_ms: dict[VmId, int | None] = {}
         """None: the VM was last seen stopped."""
+        self._booting: set[VmId] = set()
         self._vm_readings: dict[VmId, VmReading] = {}
         self._note_changes()
 
@@ -115,7 +116,7 @@ class SimulatedCluster:
         if outcome.task is not None and isinstance(request, CloneVm):
             self._jobs.exporting_nodes[outcome.task] = self.world.cluster.vms[request.vm].owner
         if outcome.accepted and isinstance(request, ResetVm):
-            self._started_ms[request.vm] = None  # It has been off for no time at all, so no change shows that.
+            self._started_ms[request.vm] = self.now_ms  # It has been off for no time at all, so no change shows that.
         self._note_changes()
         return outcome
 
@@ -142,10 +143,21 @@ class SimulatedCluster:
         self._log_writer.log_instant(self.now_ms, changes, self._jobs.new_events)
         self._jobs.new_events.clear()
         for changed in changes.records:
-            if isinstance(changed, VirtualMachine) and changed.state in (VmState.CRITICAL, VmState.STARTING):
-                self._started_ms[changed.id] = None  # Its uptime begins anew, even if no reading sees it stopped.
+            if isinstance(changed, VirtualMachine):
+                self._note_power(changed)
         for vm in changes.removed_vms:
             self._vm_readings.pop(vm, None)
+
+    def _note_power(self, vm: VirtualMachine) -> None:
+        """Let the uptime begin at power-on, as Hyper-V's does, even if no reading sees the VM stopped."""
+        if vm.state is VmState.STARTING and vm.id not in self._booting:
+            self._started_ms[vm.id] = self.now_ms
+        elif vm.state is VmState.CRITICAL:
+            self._started_ms[vm.id] = None
+        if vm.state is VmState.STARTING:
+            self._booting.add(vm.id)
+        else:
+            self._booting.discard(vm.id)
 
     def _note_changes(self) -> None:
         self._note_instant()
@@ -258,6 +270,8 @@ class SimulatedCluster:
         reading = VmReading(vm.guid.lower(), name, node.name, state, is_queued, vm.is_failed)
         if answers and vm.is_running:
             reading = self._with_guest(reading, vm)
+        elif answers and vm.state is VmState.STARTING:
+            reading = replace(reading, started_ms=self._started_ms.get(vm.id))
         elif not vm.state.holds_memory:
             self._started_ms[vm.id] = None
         if reading != self._vm_readings.get(vm.id):

@@ -1,23 +1,19 @@
-"""Tells when a VM is back that Shut down and change has stopped, whoever starts it.
+"""Tells from one reading whether a VM is up.
 
-A real VM is Running as soon as it has power. It's back when its heartbeat is, or else after the assumed boot.
+A real VM is Running as soon as it has power, and Linux answers the heartbeat from its kernel. So a VM is only up if it
+runs, has run for the assumed boot, and has a heartbeat if it had one before hvgui stopped it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.vms import VmState
-from hvgui.exchange.recording.live_readings import VmReading
-from hvgui.real_cluster.following.follower import Update
-from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.exchange.recording.live_readings import LightReading, VmReading
 
 MAX_DOWNTIME_MS = 900_000
-"""If a VM isn't back this soon, the same may happen to the next one."""
+"""If a VM isn't up this soon, the same may happen to the next one."""
 _FORGOTTEN_MS = 86_400_000
 """A VM that has run this long without a heartbeat has probably lost only that service."""
-_POWERED_STATES = (VmState.RUNNING, VmState.STARTING, VmState.RESTORING)
 
 
 def has_heartbeat(vm: VmReading) -> bool:
@@ -26,58 +22,36 @@ def has_heartbeat(vm: VmReading) -> bool:
 
 
 class BootWatch:
-    """Follows the VMs that Shut down and change has ever stopped, by their IDs. It belongs to the session's thread."""
+    """Knows how long each VM has run. It belongs to the session's thread."""
 
     def __init__(self) -> None:
-        self.booting_since_ms: dict[str, int] = {}
-        """Since when each VM has power that isn't back yet."""
-        self._had_heartbeat: dict[str, bool] = {}
-        self._back_vms: set[str] = set()
-        self._running_since_ms: dict[str, int] = {}
+        self._first_seen_ms: dict[str, int] = {}
+        """The first poll that has seen each running VM run, by its ID. It stands in for an uptime that isn't read."""
 
-    def is_watched(self, vm_id: str) -> bool:
-        """Return whether Shut down and change has ever stopped a VM."""
-        return vm_id in self._had_heartbeat
+    def on_reading(self, reading: LightReading) -> None:
+        """Note which VMs run. One on a silent node may be restarted unseen, so its time begins anew."""
+        silent_nodes = {node.name for node in reading.nodes if node.silence}
+        answered = (vm for vm in reading.vms if not vm.is_last_known and vm.node not in silent_nodes)
+        running_ids = (vm.id for vm in answered if vm.state is VmState.RUNNING)
+        self._first_seen_ms = {vm_id: self._first_seen_ms.get(vm_id, reading.time_ms) for vm_id in running_ids}
 
-    def expects_heartbeat(self, vm: VmReading) -> bool:
-        """Return whether a VM has a heartbeat, or had one before it was stopped."""
-        if vm.id in self._back_vms:
-            return has_heartbeat(vm)
-        return has_heartbeat(vm) or self._had_heartbeat.get(vm.id, False)
+    def uptime_ms(self, vm: VmReading, now_ms: int) -> int:
+        """Return how long a VM has run. That is 0 if it doesn't run."""
+        if vm.started_ms is not None:
+            return now_ms - vm.started_ms
+        return now_ms - self._first_seen_ms.get(vm.id, now_ms)
 
-    def describe_wait(self, vm_id: str, name: str) -> str:
-        """Return a sentence on what is missing until a VM is back."""
-        if self._had_heartbeat.get(vm_id):
-            return f"hvgui waits until {name} has a heartbeat again."
-        return f"hvgui waits for the assumed boot of {name}."
+    def expects_heartbeat(self, vm: VmReading, now_ms: int, *, had_heartbeat: bool) -> bool:
+        """Return whether a VM has a heartbeat, or still lacks the one that it had before hvgui stopped it."""
+        return has_heartbeat(vm) or (had_heartbeat and self.uptime_ms(vm, now_ms) < _FORGOTTEN_MS)
 
-    def on_update(self, update: Update, steps: Iterable[ExecutedStep]) -> None:
-        """Note which VMs have stopped, got power, or come back."""
-        places = ((step.sent.goal.vm, step.sent.place) for step in steps)
-        self._had_heartbeat = {vm: place.awaits_heartbeat for vm, place in places if place and place.restarts_vm}
-        if not self._had_heartbeat:
-            return
-        watched = {vm.id: vm for vm in update.reading.vms if vm.id in self._had_heartbeat}
-        for vm_id in self.booting_since_ms.keys() - watched.keys():
-            del self.booting_since_ms[vm_id]
-        silent_nodes = {node.name for node in update.reading.nodes if node.silence}
-        for vm in watched.values():
-            if not vm.is_last_known:
-                self._follow(vm, update, is_silent=vm.node in silent_nodes)
-
-    def _follow(self, vm: VmReading, update: Update, *, is_silent: bool) -> None:
-        now_ms = update.reading.time_ms
-        if vm.state is not VmState.RUNNING:
-            self._back_vms.discard(vm.id)
-            self._running_since_ms.pop(vm.id, None)
-        elif vm.id not in self._back_vms:
-            running_ms = now_ms - self._running_since_ms.setdefault(vm.id, vm.started_ms or now_ms)
-            needed_ms = _FORGOTTEN_MS
-            if not self._had_heartbeat[vm.id]:
-                needed_ms = round(1000 * update.record.profile.timings.boot_seconds)
-            if not is_silent and (has_heartbeat(vm) or running_ms >= needed_ms):
-                self._back_vms.add(vm.id)
-        if vm.state in _POWERED_STATES and vm.id not in self._back_vms:
-            self.booting_since_ms.setdefault(vm.id, vm.started_ms or now_ms)
-        else:
-            self.booting_since_ms.pop(vm.id, None)
+    def why_not_up(self, vm: VmReading, now_ms: int, boot_seconds: float, *, had_heartbeat: bool) -> str:
+        """Return the words that complete "The VM is ..." for a running VM that isn't up, or else an empty text."""
+        # Hyper-V only reports these of a guest that has answered since its start.
+        has_lost_heartbeat = vm.heartbeat in (GuestHeartbeat.LOST, GuestHeartbeat.ERROR)
+        is_expected = self.expects_heartbeat(vm, now_ms, had_heartbeat=had_heartbeat)
+        if has_lost_heartbeat or (is_expected and not has_heartbeat(vm)):
+            return "running without a heartbeat"
+        if self.uptime_ms(vm, now_ms) < 1000 * boot_seconds:
+            return "still within its assumed boot"
+        return ""

@@ -21,6 +21,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
+    INTERRUPTING_KINDS,
     STOPPING_KINDS,
     RealStepKind,
     RealStepState,
@@ -34,7 +35,7 @@ from hvgui.lab.messages.step_progress import StepProgress
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
-from hvgui.real_cluster.steps.boot_watch import BootWatch
+from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
 from hvgui.real_cluster.steps.busy_storage import describe_busy_storage
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, recall_failures, steps_in_the_way
 from hvgui.real_cluster.steps.failure_checker import FailureChecker
@@ -42,7 +43,7 @@ from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
 from hvgui.real_cluster.steps.own_copies import warn_of_own_copies
 from hvgui.real_cluster.steps.permission import NOT_ALLOWED, Permission
-from hvgui.real_cluster.steps.preparation import Preparation
+from hvgui.real_cluster.steps.preparation import Preparation, describe_states_afterward
 from hvgui.real_cluster.steps.proposal import (
     StepProposal,
     proposal_from_state,
@@ -50,16 +51,10 @@ from hvgui.real_cluster.steps.proposal import (
     requests_in,
     with_live_facts,
 )
-from hvgui.real_cluster.steps.second_try import EarlierRestarts
+from hvgui.real_cluster.steps.second_try import SelectedVms
 from hvgui.real_cluster.steps.senders import StepSender, signed_in_user
-from hvgui.real_cluster.steps.sequence import (
-    MADE_READ_ONLY,
-    STOPPED_WAITING,
-    SequenceStatus,
-    StepSequence,
-    end_unfinished_sequences,
-    find_unfinished_sequences,
-)
+from hvgui.real_cluster.steps.sequence import MADE_READ_ONLY, STOPPED_WAITING, SequenceStatus, StepSequence
+from hvgui.real_cluster.steps.sequence_end import end_earlier_sequences
 from hvgui.real_cluster.steps.stale_forecasts import ForecastBasis, has_restarted, is_no_worse, why_not_as_confirmed
 from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS
@@ -101,13 +96,10 @@ class ChangeGate:
         self._sender = sender
         self._permission: Permission | None = None
         self._sequences: list[StepSequence] = []
-        self._unfinished_ids: list[str] = []
-        """The last steps of the sequences that an earlier run of hvgui has left. Nothing follows them."""
         self._is_closed = False
         self._unanswered: set[Future[Any]] = set()
         self._journal = StepJournal(session, sender.find)
         self._failure_checker = FailureChecker(session, self._journal)
-        self._boots = BootWatch()
         self._preparing: list[Preparation] = []
         self._newest: Future[StepProposal] | None = None
         self._unsent: _ProposalBasis | None = None
@@ -210,7 +202,7 @@ class ChangeGate:
         answer: Future[None] = Future()
 
         def close_failure() -> None:
-            self._journal.close_failure(step_id)
+            self._journal.close_failure(step_id, is_dismissed=True)
             resolve_future(answer, None)
 
         return self._post(answer, close_failure)
@@ -232,13 +224,10 @@ class ChangeGate:
         self._journal.record_results()
 
     def _on_update(self, update: Update) -> None:
-        had_earlier_steps = self._journal.has_earlier_steps
         self._journal.on_update(update)
         self._failure_checker.on_update(update)
-        self._boots.on_update(update, self.steps)
-        if not had_earlier_steps:
-            self._unfinished_ids = find_unfinished_sequences(self._journal)
-        self._unfinished_ids = end_unfinished_sequences(self._journal, self._unfinished_ids, update.reading)
+        running_ids = {step_id for sequence in self._sequences for step_id in sequence.step_ids}
+        end_earlier_sequences(self._journal, running_ids, update)
         for sequence in self._sequences:
             sequence.on_update(update, self._send_next)
         self._sequences = [sequence for sequence in self._sequences if not sequence.is_over]
@@ -340,21 +329,28 @@ class ChangeGate:
     def _forecast_if_ready(self, query: Preparation) -> None:
         last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
         unread = query.check_reading(self._session.live, cluster)
-        query.awaited = self._earlier_restarts(last, cluster).describe_wait(query.requests) or unread
+        query.awaited = self._describe_awaited_vm(query, last, cluster) or unread
         if not query.awaited:
             self._forecast(query)
 
     def _forecast(self, query: Preparation) -> None:
         self._preparing = [other for other in self._preparing if other is not query]
         last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
-        requests = self._earlier_restarts(last, cluster).put_first(query.requests, query.concerned_vms)
+        requests = self._selection(query, last, cluster).put_first(query.requests, query.selected_vms)
         if requests != query.requests:
             self._checked_reading(requests, is_preview=query.is_preview)
         finish = partial(self._finish_proposal, query, last, cluster)
         self._simulate(requests, last, cluster, query.values, query.answer, finish)
 
-    def _earlier_restarts(self, last: Update, cluster: Cluster) -> EarlierRestarts:
-        return EarlierRestarts(self.steps, cluster, last.reading, self._boots)
+    def _selection(self, query: Preparation, last: Update, cluster: Cluster) -> SelectedVms:
+        return SelectedVms(query.concerned_vms, cluster, self._journal.presence(last))
+
+    def _describe_awaited_vm(self, query: Preparation, last: Update, cluster: Cluster) -> str:
+        if last.reading.time_ms - query.asked_ms > MAX_DOWNTIME_MS:
+            return ""
+        selection = self._selection(query, last, cluster)
+        awaited = selection.find_awaited(selection.put_first(query.requests, query.selected_vms))
+        return "" if awaited is None else awaited.wait_sentence
 
     def _simulate(
         self,
@@ -388,12 +384,15 @@ class ChangeGate:
         kind_of(proposal.goal).goal_when_sent(proposal.goal, last.reading)  # It says now what sending would refuse.
         proposal = with_live_facts(proposal, cluster)
         requests = [part.request for part in proposal.every_step]
-        overlaps = self._earlier_restarts(last, cluster).warn(requests, query.concerned_vms)
-        remarks = (*overlaps, *self._warnings(proposal, cluster), *proposal.step.remarks)
+        selection = self._selection(query, last, cluster)
+        named_ids = frozenset(absent.id for absent, _ in selection.find_overlaps(requests))
+        proposal = replace(proposal, selected_vms=frozenset(selection.by_guid), named_absent_vms=named_ids)
+        remarks = (*selection.warn(requests), *self._warnings(proposal, cluster), *proposal.step.remarks)
         failures = tuple(recall_failures((part.goal for part in proposal.every_step), self.steps))
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks), earlier_failures=failures)
         busy_storage = describe_busy_storage(proposal, cluster, last.reading, self.steps)
-        proposal = replace(proposal, news=(*query.list_remarks(proposal, cluster), *busy_storage))
+        news = (*query.list_remarks(proposal, cluster), *describe_states_afterward(proposal, selection, cluster))
+        proposal = replace(proposal, news=(*news, *busy_storage))
         if not query.is_preview and query.answer is self._newest and not query.answer.cancelled():
             self._unsent = _ProposalBasis(proposal, last.reading, cluster, query.values, last.configuration)
         resolve_future(query.answer, proposal)
@@ -465,8 +464,10 @@ class ChangeGate:
         if not proposal.followers:
             self._send(proposal, last, answer)
             return
+        sequence = StepSequence(self._journal, proposal, last)
+        if (absent := sequence.find_absent_vm(last)) is not None:
+            raise LabError(f"Nothing was sent, because {absent.name} is {absent.condition}. Check again.")
         # It's listed first, so that a `forbid` on another thread can't fall between the check and the listing.
-        sequence = StepSequence(self._journal, self._boots, proposal, last)
         self._sequences.append(sequence)
         try:
             self._send_in_sequence(sequence, proposal, last, answer)
@@ -529,6 +530,7 @@ class ChangeGate:
     def _as_sent(self, proposal: StepProposal, last: Update, place: SequencePlace | None) -> SentStep:
         state = next((vm.state for vm in last.reading.vms if vm.id == proposal.goal.vm), None)
         is_on = state is not None and state.holds_memory
+        interrupts_vm = proposal.goal.kind in INTERRUPTING_KINDS
         return SentStep(
             self._now_ms(),
             proposal.id,
@@ -543,6 +545,7 @@ class ChangeGate:
             stops_vm=is_on and proposal.goal.kind in STOPPING_KINDS,
             keeps_failure=True,
             range_seconds=proposal.step.forecast.range_seconds,
+            had_heartbeat=interrupts_vm and self._journal.presence(last).expects_heartbeat(proposal.goal.vm),
         )
 
 

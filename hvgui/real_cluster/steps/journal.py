@@ -19,6 +19,7 @@ from hvgui.exchange.recording.step_records import (
     ScriptEnd,
     SentStep,
     SequenceBreak,
+    SequenceFinished,
     StepAnswer,
     StepCause,
     StepEnd,
@@ -28,6 +29,8 @@ from hvgui.exchange.recording.step_records import (
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.steps.absent_vms import VmPresence
+from hvgui.real_cluster.steps.boot_watch import BootWatch
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
 from hvgui.real_cluster.steps.failures import find_fixed_failures
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
@@ -47,6 +50,7 @@ class StepJournal:
         self.progress = ProgressWatch(session)
         self._session = session
         self._find_script = find_script
+        self._boots = BootWatch()
         self._by_id: dict[str, ExecutedStep] = {}
         self._open: dict[str, OpenStep] = {}
         self._results: queue.SimpleQueue[tuple[str, ScriptResult]] = queue.SimpleQueue()
@@ -69,10 +73,10 @@ class StepJournal:
         if step_id in self._open:
             self._end(self._open[step_id], StepCause.STOPPED_WAITING)
 
-    def close_failure(self, step_id: str) -> None:
+    def close_failure(self, step_id: str, *, is_dismissed: bool = False) -> None:
         """Record that a step's failure needs no more attention."""
         if self._by_id[step_id].has_open_failure:
-            self._record(FailureClosed(self._next_time_ms(step_id), step_id))
+            self._record(FailureClosed(self._next_time_ms(step_id), step_id, is_dismissed))
 
     def note_reading_again(self, step_id: str) -> None:
         """Show that a failed step waits for the reading on which its checks are repeated."""
@@ -91,6 +95,15 @@ class StepJournal:
     def step_with_id(self, step_id: str) -> ExecutedStep:
         """Return a step that was sent."""
         return self._by_id[step_id]
+
+    def presence(self, update: Update) -> VmPresence:
+        """Return which VMs are up in a reading."""
+        return VmPresence(self.steps, update, self._boots)
+
+    def finish_sequence(self, step_id: str) -> None:
+        """Record that the VM is up for which the last step of a sequence has waited."""
+        if self._by_id[step_id].awaits_boot:
+            self._record(SequenceFinished(self._next_time_ms(step_id), step_id))
 
     def break_sequence(self, step_id: str, reason: str, reading: LightReading, *, is_wanted: bool = False) -> None:
         """Record that nothing follows a step, and in which state a reading shows its VM."""
@@ -175,6 +188,7 @@ class StepJournal:
         """Check each open step against a light reading, and end those whose result is now known."""
         if not self.has_earlier_steps:
             self._load_earlier_steps(self._session.past.steps())
+        self._boots.on_reading(update.reading)
         open_steps = [step.sent for step in self._open.values()]
         for step in list(self._open.values()):
             if step.stopwatch is not None:
@@ -183,8 +197,17 @@ class StepJournal:
             if not self._awaits_turn_off(step):
                 self._judge(step, update)
         for fixed in find_fixed_failures(self.steps, update):
-            self.close_failure(fixed.sent.id)
+            if not self._lacks_started_vm(fixed, update):
+                self.close_failure(fixed.sent.id)
         self.progress.on_reading(update.reading, self._open)
+
+    def _lacks_started_vm(self, step: ExecutedStep, update: Update) -> bool:
+        """Return whether a sequence has failed after its last step, and the VM that it waited for still isn't up."""
+        place = step.sent.place
+        if place is None or step.missed_goals or step.offers_start:
+            return False
+        presence = self.presence(update)
+        return presence.is_listed(place.started_vm) and presence.as_read(place.started_vm) is not None
 
     def _judge(self, step: OpenStep, update: Update) -> None:
         goal = step.sent.goal

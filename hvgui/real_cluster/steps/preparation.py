@@ -10,8 +10,9 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed, last_known_of
@@ -19,10 +20,11 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import FactSubject
 from hvgui.real_cluster.following.live_cluster import LiveCluster
-from hvgui.real_cluster.steps.allowed import vm_id_of
+from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE, restarted_vms, vm_id_of
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
 from hvgui.real_cluster.steps.permission import loses_something
 from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.second_try import SelectedVms, why_not_start
 from hvgui.real_cluster.steps.vm_facts import setting_values
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
@@ -76,7 +78,8 @@ class Preparation:
         """Yield what the requests didn't know of, and what the new reading lacks."""
         added = (part.request for part in proposal.every_step if part.request not in self.requests)
         if started := {request.vm for request in added if isinstance(request, StartVm)}:
-            text = f"hvgui first starts {_names(_list_vms(started, cluster))}, which earlier steps have left off."
+            verb = "first starts" if restarted_vms([part.request for part in proposal.every_step]) else "also starts"
+            text = f"hvgui {verb} {_names(_list_vms(started, cluster))}, which earlier steps have left off."
             yield Remark(Rating.IN_PROGRESS, text)
         parts = [part for part in proposal.every_step if _needs_settings(part.request)]
         vms = [kind_for(part.request).vm_of(part.request, cluster) for part in parts]
@@ -99,6 +102,27 @@ class Preparation:
         subjects = {fact.subject for fact in step.goal.facts}.intersection(_WRITTEN_TOGETHER)
         old = [setting_values(subject, first, first.vms[vm.id]) for subject in subjects]
         return old != [setting_values(subject, cluster, vm) for subject in subjects]
+
+
+def describe_states_afterward(proposal: StepProposal, selection: SelectedVms, cluster: Cluster) -> Iterator[Remark]:
+    """Yield whether each selected VM runs afterward, if one is shut down for a change, or was left off by that."""
+    requests = [part.request for part in proposal.every_step]
+    is_plain_start = all(isinstance(request, StartVm) for request in requests) and len(selection.by_guid) == 1
+    is_about_left_vm = bool(selection.left_off) and has_row(requests[0]) and not is_plain_start
+    if not restarted_vms(requests) and not is_about_left_vm:
+        return
+    vms = {vm.id: vm for vm in selection.by_guid.values()}
+    vms |= {part.rehearsed_vm.id: part.rehearsed_vm for part in proposal.every_step if part.rehearsed_vm is not None}
+    names_by_state: dict[VmState, list[str]] = {}
+    for vm in vms.values():
+        names_by_state.setdefault(VmState.RUNNING if vm.state is VmState.STARTING else vm.state, []).append(vm.name)
+    clauses = (
+        f"{list_names(names, MAX_STEPS_AT_ONCE)} will be {label(state)}" for state, names in names_by_state.items()
+    )
+    yield Remark(Rating.IN_PROGRESS, f"When this is done, {', and '.join(clauses)}.")
+    for vm_id in selection.left_off:
+        if StartVm(vm_id) not in requests and (why_not := why_not_start(cluster.vms[vm_id], cluster)):
+            yield Remark(Rating.WARNING, f"hvgui doesn't start {cluster.vms[vm_id].name}. {why_not}")
 
 
 def _needs_settings(request: Request) -> bool:

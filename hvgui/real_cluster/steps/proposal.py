@@ -94,6 +94,10 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """The remarks on those of its steps whose last attempt has failed."""
     news: tuple[Remark, ...] = ()
     """The remarks on what its preparation has found or added, and on settings that weren't read again for it."""
+    selected_vms: frozenset[str] = frozenset()
+    """Hyper-V's IDs of the VMs that it's about, even if they need no change."""
+    named_absent_vms: frozenset[str] = frozenset()
+    """The IDs of the VMs of which it says that they may be unavailable meanwhile. Its steps wait for all others."""
 
     @property
     def every_step(self) -> tuple[StepProposal, ...]:

@@ -1,8 +1,8 @@
-"""What a new Shut down and change owes to earlier ones: their VMs come first, or its confirmation names them."""
+"""What Shut down and change owes to the VMs that aren't up: they come first, are waited for, or are named."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
@@ -10,13 +10,11 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
-from hvgui.exchange.recording.live_readings import LightReading
-from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
+from hvgui.exchange.recording.step_records import INTERRUPTING_KINDS, RealStepKind
+from hvgui.real_cluster.steps.absent_vms import AbsentVm, Prospect, VmPresence
 from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE, is_sequence, objections, restarted_vms, vm_id_of
-from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS, BootWatch
-from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing
-from hvgui.real_cluster.steps.step_list import ExecutedStep, unended_steps
-from hvgui.real_cluster.steps.unfinished_shutdown import may_still_shut_down
+from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing, kind_for
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.damage import does_damage
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
@@ -29,111 +27,66 @@ def why_not_start(vm: VirtualMachine, cluster: Cluster) -> str:
     return next(map(str, problems), "")
 
 
-class EarlierRestarts:
-    """What earlier steps of Shut down and change mean for new requests, as of one reading."""
+class SelectedVms:
+    """The VMs that a confirmation is about, and the others that matter to it, as of one reading."""
 
-    def __init__(
-        self, steps: Sequence[ExecutedStep], cluster: Cluster, reading: LightReading, boots: BootWatch
-    ) -> None:
-        self._unended = unended_steps(steps)
+    def __init__(self, vms: Collection[VmId | None], cluster: Cluster, presence: VmPresence) -> None:
+        self.by_guid = {vm.guid.lower(): vm for vm in cluster.vms.values() if vm.id in vms}
         self._cluster = cluster
-        self._reading = reading
-        self._boots = boots
-        self._interrupted: dict[str, ExecutedStep] = {}
-        """The last step on each VM that wasn't started again as planned."""
-        for step in steps:
-            goal = step.sent.goal
-            if step.sent.place is not None and step.sent.place.restarts_vm and step.offers_start:
-                self._interrupted[goal.vm] = step
-            elif goal.kind is RealStepKind.START and step.state is RealStepState.DONE:
-                self._interrupted.pop(goal.vm, None)
+        self._presence = presence
+        interrupted = ((self.by_guid.get(guid), step) for guid, step in presence.interrupted.items())
+        self.left_off = {vm.id: step for vm, step in interrupted if vm is not None and not vm.state.holds_memory}
+        """Those that an interrupted sequence has left off, each with its last step."""
 
-    def put_first(self, requests: Sequence[Request], selected: Collection[VmId | None]) -> tuple[Request, ...]:
-        """Return steps with which each selected VM that was left off is back before another one is shut down."""
-        needed = _without_what_is_done(requests, self._cluster)
-        if not restarted_vms(needed):
-            return needed
-        left_off = [vm for vm in self._list_left_off() if vm.id in selected]
-        starts = [StartVm(vm.id) for vm in left_off if self._is_to_be_started(vm)]
-        steps = (*needed, *(start for start in starts if start not in needed))
-        first_vms = [vm.id for vm in left_off if StartVm(vm.id) in steps]
-        first_vms += (vm.id for vm in self._list_stopping())
-        ranks: dict[VmId | None, int] = {vm: rank for rank, vm in enumerate(first_vms)}
-        return tuple(sorted(steps, key=lambda step: ranks.get(vm_id_of(step), len(ranks))))
+    def put_first(self, requests: Sequence[Request], chosen: Collection[VmId]) -> tuple[Request, ...]:
+        """Return steps that start the VMs that were left off, before any other one is shut down."""
+        starts = [StartVm(vm) for vm, step in self.left_off.items() if self._is_resumed(vm, step, requests, chosen)]
+        steps = _without_what_is_done((*requests, *(start for start in starts if start not in requests)), self._cluster)
+        if not starts and not restarted_vms(steps):
+            return steps
+        first_vms = [vm for vm in self.left_off if StartVm(vm) in steps]
+        first_vms += (vm.id for guid, vm in self.by_guid.items() if guid in self._presence.stopping_ids)
+        ranks: dict[VmId | None, int] = {vm: first_vms.index(vm) for vm in first_vms}
+        return tuple(sorted(steps, key=lambda step: ranks.get(vm_id_of(step), len(first_vms))))
 
-    def describe_wait(self, requests: Sequence[Request]) -> str:
-        """Return a sentence on a booting VM for which the confirmation of these steps waits, or an empty text."""
-        if not restarted_vms(requests):
-            return ""
-        for vm in self._list_booting():
-            guid = vm.guid.lower()
-            since_ms = self._boots.booting_since_ms.get(guid, self._reading.time_ms)
-            if self._reading.time_ms - since_ms <= MAX_DOWNTIME_MS:
-                return self._boots.describe_wait(guid, vm.name)
-        return ""
+    def _is_resumed(self, vm: VmId, last: ExecutedStep, requests: Sequence[Request], chosen: Collection[VmId]) -> bool:
+        """Return whether the requests take up the interrupted work. A checkpoint of the VM doesn't, for example."""
+        changes = {RealStepKind.MEMORY, RealStepKind.PROCESSORS, *(goal.kind for goal in last.missed_goals)}
+        changes -= {RealStepKind.START, *INTERRUPTING_KINDS}
+        is_retry = vm in chosen and any(kind_for(request).recorded_as in changes for request in requests)
+        is_wanted = last.has_open_failure and (is_retry or bool(restarted_vms(requests)))
+        is_busy = self._presence.is_busy(last.sent.goal.vm)
+        return is_wanted and not is_busy and not why_not_start(self._cluster.vms[vm], self._cluster)
 
-    def warn(self, requests: Sequence[Request], selected: Collection[VmId | None]) -> Iterator[str]:
-        """Yield a warning for each VM that may be unavailable while these steps shut another one down."""
+    def find_overlaps(self, requests: Sequence[Request]) -> Iterator[tuple[AbsentVm, str]]:
+        """Yield each VM that isn't up, with the names of those that the steps would shut down without it."""
         restarted = restarted_vms(requests)
-        if not restarted:
-            return
-        overlap = f"at the same time as {_names(self._cluster.vms[vm] for vm in restarted)}"
-        booting = self._list_booting()
-        for vm in booting:
-            yield f"{vm.name} isn't known to be back since its start, so it may be unavailable {overlap}."
-        for vm in self._list_left_off():
-            is_meant_to_run = vm.id in selected or self._interrupted[vm.guid.lower()].has_open_failure
-            if is_meant_to_run and StartVm(vm.id) not in requests and vm not in booting:
-                stays_off = f"{vm.name} was left off by earlier steps, and stays off {overlap}."
-                yield f"{stays_off} {why_not_start(vm, self._cluster)}".rstrip()
-        for vm in self._list_stopping():
-            if vm.id != vm_id_of(requests[0]):
-                yield f"{vm.name} was asked to shut down earlier, so it may be off {overlap}."
-        if others := self._list_in_other_sequences():
-            yield f"Other steps are shutting down and changing {_names(others)}, maybe {overlap}."
-        yield from self._warn_of_assumed_boots(requests, restarted[-1])
+        for absent in self._presence.find_absent(self.by_guid) if restarted else ():
+            vm = self.by_guid[absent.id].id if absent.id in self.by_guid else VmId(-1)
+            # Once the steps have started it, they wait for it.
+            earlier = requests[: requests.index(StartVm(vm))] if StartVm(vm) in requests else requests
+            stopped = [step.vm for step in earlier if isinstance(step, ShutDownVm) and step.vm in restarted]
+            if others := [self._cluster.vms[other].name for other in stopped if other != vm]:
+                yield absent, list_names(others, MAX_STEPS_AT_ONCE)
 
-    def _warn_of_assumed_boots(self, requests: Sequence[Request], last_vm: VmId) -> Iterator[str]:
+    def find_awaited(self, requests: Sequence[Request]) -> AbsentVm | None:
+        """Return a VM that is coming up. The first to be stopped counts too, as a booting guest refuses a shutdown."""
+        absent_vms = [absent for absent, _ in self.find_overlaps(requests)]
+        for vm in restarted_vms(requests)[:1]:
+            absent_vms += filter(None, [self._presence.as_read(self._cluster.vms[vm].guid.lower())])
+        return next((absent for absent in absent_vms if absent.prospect is Prospect.COMING_UP), None)
+
+    def warn(self, requests: Sequence[Request]) -> Iterator[str]:
+        """Yield a warning for each VM that may be unavailable while these steps shut another one down."""
+        for absent, others in self.find_overlaps(requests):
+            yield f"{absent.name} is {absent.condition}, so it may be unavailable at the same time as {others}."
+        restarted = restarted_vms(requests)
         started = [self._cluster.vms[request.vm] for request in requests if isinstance(request, StartVm)]
-        expected = {vm.id for vm in self._reading.vms if self._boots.expects_heartbeat(vm)}
-        if silent := [vm for vm in started if vm.id != last_vm and vm.guid.lower() not in expected]:
+        followed = (vm for vm in started if restarted and vm.id != restarted[-1])
+        if silent := [vm.name for vm in followed if not self._presence.expects_heartbeat(vm.guid.lower())]:
+            names = list_names(silent, MAX_STEPS_AT_ONCE)
             boot = marked(format_seconds(self._cluster.profile.timings.boot_seconds))
-            yield f"There is no heartbeat of {_names(silent)}, so the next VM only waits {boot} for the boot."
-
-    def _is_to_be_started(self, vm: VirtualMachine) -> bool:
-        guid = vm.guid.lower()
-        is_busy = any(step.sent.goal.vm == guid for step in self._unended)
-        return self._interrupted[guid].has_open_failure and not is_busy and not why_not_start(vm, self._cluster)
-
-    def _list_vms(self, guids: Collection[str]) -> list[VirtualMachine]:
-        if not guids:
-            return []
-        return [vm for vm in self._cluster.vms.values() if vm.guid.lower() in guids]
-
-    def _list_left_off(self) -> list[VirtualMachine]:
-        return [vm for vm in self._list_vms(self._interrupted) if not vm.state.holds_memory]
-
-    def _list_stopping(self) -> list[VirtualMachine]:
-        """Return the VMs whose guests may yet finish a shutdown, after which nothing starts them."""
-        guids = {vm for vm, step in self._interrupted.items() if may_still_shut_down(step, self._reading)}
-        return [vm for vm in self._list_vms(guids) if vm.state.holds_memory]
-
-    def _list_booting(self) -> list[VirtualMachine]:
-        # A VM is still off for a moment after its start has been sent.
-        starts = (step for step in self._unended if step.is_open and step.sent.goal.kind is RealStepKind.START)
-        starting = {step.sent.goal.vm for step in starts if self._boots.is_watched(step.sent.goal.vm)}
-        return self._list_vms(starting | self._boots.booting_since_ms.keys())
-
-    def _list_in_other_sequences(self) -> list[VirtualMachine]:
-        guids: set[str] = set()
-        for step in self._unended:
-            if (place := step.sent.place) is None:
-                continue
-            stopped = {goal.vm for goal in place.later_goals if goal.kind is RealStepKind.SHUT_DOWN}
-            if place.restarts_vm:
-                stopped.add(step.sent.goal.vm)
-            guids |= stopped & {goal.vm for goal in place.later_goals if goal.kind is RealStepKind.START}
-        return self._list_vms(guids)
+            yield f"There is no heartbeat of {names}, so the next VM only waits {boot} for the boot."
 
 
 def _without_what_is_done(requests: Sequence[Request], cluster: Cluster) -> tuple[Request, ...]:
@@ -156,7 +109,3 @@ def _without_what_is_done(requests: Sequence[Request], cluster: Cluster) -> tupl
     restarted_in_vain = (done_vms - changed_vms).intersection(restarted_vms(requests))
     needed = [request for request in needed if vm_id_of(request) not in restarted_in_vain]
     return tuple(needed or requests)
-
-
-def _names(vms: Iterable[VirtualMachine]) -> str:
-    return list_names([vm.name for vm in vms], MAX_STEPS_AT_ONCE)

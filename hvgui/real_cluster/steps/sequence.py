@@ -1,7 +1,6 @@
 """Steps that are confirmed together and sent one after the other, such as those of Shut down and change.
 
-A VM that was shut down for a change is back before the next one is stopped.
-
+A VM that was shut down for a change is up before the next one is stopped, and before the sequence ends.
 What is still to be sent is only kept in memory, so no later run of hvgui can go on with it.
 """
 
@@ -14,18 +13,18 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import STOPPING_KINDS, RealStepKind, RealStepState, SequencePlace, StepCause
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.follower import Update
-from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS, BootWatch, has_heartbeat
+from hvgui.real_cluster.steps.absent_vms import AbsentVm, Prospect
+from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
 from hvgui.real_cluster.steps.evidence import GoalInReading
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.sequence_end import RESTARTED, end_when_up
 from hvgui.real_cluster.steps.settling import READ_AGAIN_MS
 from hvgui.real_cluster.steps.step_list import ExecutedStep
 
@@ -33,10 +32,9 @@ MAX_PAUSE_MS = 900_000
 """If the next step can't be checked this soon after the one before, the user no longer expects it."""
 MADE_READ_ONLY = "The cluster was made read only."
 STOPPED_WAITING = "Stop waiting was selected."
-_STOPPED_AFTER_VM = "Stop after this VM was selected."
 _LOST_CONTACT = "The connection was lost meanwhile."
-_RESTARTED = "hvgui was closed or disconnected meanwhile."
 _TOO_LATE = "The VM stayed busy, or its settings couldn't be read, for 15 minutes."
+_NO_FURTHER_VM = "No further VM was stopped, because"
 _WHOLE_NODE = (Topic.NODE, Topic.VMS)
 
 SendNext = Callable[["StepSequence"], Future[str]]
@@ -54,28 +52,19 @@ class SequenceStatus(NamedTuple):
     """Whether nothing follows the step that is running."""
     stops_after_vm: bool = False
     awaited: str = ""
-    """A sentence on what the next step waits for."""
-
-
-class _Wait(NamedTuple):
-    """What a step waits for: as a sentence while it does, and as a clause once it has given up."""
-
-    sentence: str
-    why_overdue: str
+    """A sentence on what the next step, or the end, waits for."""
 
 
 class StepSequence:
     """Follows one sequence. It belongs to the session's thread, but any may read `status`, or stop it."""
 
-    def __init__(self, journal: StepJournal, boots: BootWatch, confirmed: StepProposal, last: Update) -> None:
+    def __init__(self, journal: StepJournal, confirmed: StepProposal, last: Update) -> None:
         """`last` is the reading on which the first step is sent."""
         self.confirmed = confirmed
         self.confirmed_cluster = Cluster(last.record)
         self.step_ids = tuple(step.id for step in confirmed.every_step)
         self.why_stopped = ""
-        self.is_over = False
         self._journal = journal
-        self._boots = boots
         self._sent: list[StepProposal] = []
         self._waiting = list(confirmed.every_step)
         self._sending: Future[str] | None = None
@@ -85,10 +74,12 @@ class StepSequence:
         self._answered_ms = last.reading.time_ms
         self._silent_ms = 0
         """When a reading last lacked the node of the step that is running or due."""
-        self._accepted_boots = set(boots.booting_since_ms) - _vms_of(self._waiting, RealStepKind.START)
-        """The confirmation has warned of these VMs, so nothing waits for them."""
-        self._vms_with_heartbeat: set[str] = set()
-        self._note_heartbeats(last.reading)
+
+    @property
+    def is_over(self) -> bool:
+        """Whether its end has been recorded, or needs no record."""
+        last = self.last_step
+        return last.sequence_break is not None or (last.state is RealStepState.DONE and not last.is_sequence_going_on)
 
     @property
     def status(self) -> SequenceStatus:
@@ -132,13 +123,14 @@ class StepSequence:
         vm = following.goal.vm
         is_stopped = vm in _vms_of([*self._sent, following], *STOPPING_KINDS)
         restarts_vm = is_stopped and vm in _vms_of(self._waiting, RealStepKind.START)
+        started_vms = [step.goal.vm for step in (*self._sent, following) if step.goal.kind is RealStepKind.START]
         return SequencePlace(
             previous_id=self._sent[-1].id if self._sent else "",
             later_titles=tuple(step.step.title for step in later),
             restarts_vm=restarts_vm,
             earlier_titles=tuple(step.step.title for step in self._sent),
             later_goals=tuple(step.goal for step in later),
-            awaits_heartbeat=restarts_vm and vm in self._vms_with_heartbeat,
+            started_vm=started_vms[-1] if started_vms else "",
         )
 
     def note_sent(self) -> None:
@@ -149,29 +141,38 @@ class StepSequence:
     def on_update(self, update: Update, send_next: SendNext) -> None:
         """Send the next step if the last one is done, or record that nothing follows it."""
         self._note_sending()
-        self._note_heartbeats(update.reading)
         last = self.last_step
         self._note_contact(last, update)
         if last.end is None or last.is_open or self._sending is not None or not update.reading.cluster_answers:
             return
-        wait = self._find_wait(update) if last.expects_next else None
-        self._awaited = "" if wait is None else wait.sentence
         if last.state is not RealStepState.DONE:
             self._break("", update)
-        elif not last.expects_next:
-            self.is_over = True
-        elif self._has_finished_last_vm:
-            self._break(_STOPPED_AFTER_VM, update, is_wanted=True)
-        elif self.why_stopped:
-            self._break(self.why_stopped, update)
-        elif why_overdue := self._why_overdue(wait, last.end.time_ms, update.reading):
-            self._break(why_overdue, update)
-        elif wait is None and self._is_ready(last, last.end.time_ms, update):
-            self._sending = send_next(self)
+        elif not last.expects_next or self._has_finished_last_vm:
+            self._awaited = end_when_up(self._journal, last, update)
+        elif why_ended := self.why_stopped or self._why_given_up(last.end.time_ms, update):
+            self._break(why_ended, update)
+        else:
+            self._awaited = self._describe_wait(update)
+            if not self._awaited and self._is_ready(last, last.end.time_ms, update):
+                self._sending = send_next(self)
 
     def is_next_due(self, update: Update) -> bool:
         """Return whether the next step is still wanted and has nothing to wait for. Its forecast takes a moment."""
-        return not self._has_finished_last_vm and self._find_wait(update) is None
+        return not self._has_finished_last_vm and not self._describe_wait(update)
+
+    def find_absent_vm(self, update: Update) -> AbsentVm | None:
+        """Return a VM without which the next step mustn't stop its own for a change. Other stops never wait."""
+        vm = self._waiting[0].goal.vm
+        if not self.stops_vm_next or vm not in _vms_of(self._waiting, RealStepKind.START):
+            return None
+        accepted_ids = self.confirmed.named_absent_vms - _vms_of(self._sent, RealStepKind.START)
+        all_absent = self._journal.presence(update).find_absent(self.confirmed.selected_vms, self.step_ids)
+        # A booting guest refuses a shutdown. The confirmation has waited for the first one.
+        is_booting = any(absent.id == vm and absent.prospect is Prospect.COMING_UP for absent in all_absent)
+        if not is_booting or not self._sent:
+            accepted_ids |= {vm}
+        missed = (absent for absent in all_absent if absent.id not in accepted_ids)
+        return max(missed, key=lambda absent: absent.prospect is Prospect.STAYS_DOWN, default=None)
 
     @property
     def _has_finished_last_vm(self) -> bool:
@@ -199,55 +200,38 @@ class StepSequence:
             return
         self._sending = None
         if sending.cancelled():
-            self.stop(_RESTARTED)
+            self.stop(RESTARTED)
         elif (error := sending.exception()) is not None:
             self.stop(str(error) if isinstance(error, LabError) else f"Its check has failed: {error!r}.")
 
-    def _note_heartbeats(self, reading: LightReading) -> None:
-        self._vms_with_heartbeat.update(vm.id for vm in reading.vms if self._boots.expects_heartbeat(vm))
-
-    def _find_wait(self, update: Update) -> _Wait | None:
-        """Return what the next step waits for: its node, or a VM that has to be back before another is stopped."""
+    def _name_silent_nodes(self, update: Update) -> str:
         seen = GoalInReading(self._waiting[0].goal, update.reading, update.configuration)
-        if not seen.is_answered:
-            nodes = _silent_names(seen)
-            return _Wait(f"hvgui waits for an answer from {nodes}.", f"{nodes} didn't answer within 15 minutes")
-        if not self.stops_vm_next:
-            return None
-        # An earlier VM may fail again, and one that other steps have left off may be started meanwhile.
-        awaited_ids = _vms_of(self._sent, RealStepKind.START)
-        if self._waiting[0].goal.vm in _vms_of(self._waiting, RealStepKind.START):
-            awaited_ids |= self._boots.booting_since_ms.keys() - self._accepted_boots
-        waits = (self._find_wait_for(vm_id, update.reading) for vm_id in sorted(awaited_ids))
-        return next(filter(None, waits), None)
+        return "" if seen.is_answered else _silent_names(seen)
 
-    def _find_wait_for(self, vm_id: str, reading: LightReading) -> _Wait | None:
-        vm = next((vm for vm in reading.vms if vm.id == vm_id), None)
-        name = self._name_of(vm_id)
-        if vm is None or vm.is_last_known or vm.state is not VmState.RUNNING:
-            return _Wait(f"hvgui waits until {name} runs again.", f"{name} wasn't seen running again within 15 minutes")
-        if vm_id in self._vms_with_heartbeat and not has_heartbeat(vm):
-            why_overdue = f"the heartbeat of {name} wasn't back within 15 minutes"
-        elif vm_id in self._boots.booting_since_ms:
-            why_overdue = f"{name} wasn't back within 15 minutes"
-        else:
-            return None
-        return _Wait(self._boots.describe_wait(vm_id, name), why_overdue)
+    def _describe_wait(self, update: Update) -> str:
+        if nodes := self._name_silent_nodes(update):
+            return f"hvgui waits for an answer from {nodes}."
+        absent = self.find_absent_vm(update)
+        return "" if absent is None else absent.wait_sentence
 
-    def _why_overdue(self, wait: _Wait | None, done_ms: int, reading: LightReading) -> str:
-        """Return why the next step is overdue, or an empty text."""
+    def _why_given_up(self, done_ms: int, update: Update) -> str:
+        """Return why the next step is no longer waited for, or an empty text."""
+        now_ms = update.reading.time_ms
+        is_late = now_ms - done_ms > MAX_PAUSE_MS
         last_vm = self._sent[-1].goal.vm
-        if self.stops_vm_next and last_vm in _vms_of(self._sent, RealStepKind.START):
-            first = next(step for step in self._sent if step.goal.vm == last_vm)
-            if reading.time_ms - self._journal.step_with_id(first.id).sent.time_ms > MAX_DOWNTIME_MS:
-                too_slow = f"more than 15 minutes have passed since the first step on {self._name_of(last_vm)}"
-                return f"No further VM was stopped, because {too_slow if wait is None else wait.why_overdue}."
-        if reading.time_ms - done_ms <= MAX_PAUSE_MS:
+        first_on_vm = self._journal.step_with_id(next(step.id for step in self._sent if step.goal.vm == last_vm))
+        follows_restart = self.stops_vm_next and last_vm in _vms_of(self._sent, RealStepKind.START)
+        is_slow = follows_restart and now_ms - first_on_vm.sent.time_ms > MAX_DOWNTIME_MS
+        absent = self.find_absent_vm(update)
+        if absent is not None and absent.prospect is Prospect.STAYS_DOWN:
+            return f"{_NO_FURTHER_VM} {absent.name} was {absent.condition}."
+        if not is_late and not is_slow:
             return ""
-        return _TOO_LATE if wait is None else f"hvgui has stopped, because {wait.why_overdue}."
-
-    def _name_of(self, vm_id: str) -> str:
-        return next((vm.name for vm in self.confirmed_cluster.vms.values() if vm.guid.lower() == vm_id), "a VM")
+        if nodes := self._name_silent_nodes(update):
+            return f"hvgui has stopped, because {nodes} didn't answer within 15 minutes."
+        if absent is not None:
+            return f"{_NO_FURTHER_VM} {absent.name} wasn't up within 15 minutes. It was {absent.condition}."
+        return f"{_NO_FURTHER_VM} the steps of the one before took more than 15 minutes." if is_slow else _TOO_LATE
 
     def _is_ready(self, last: ExecutedStep, done_ms: int, update: Update) -> bool:
         """Return whether the next step's VM is idle, and its settings were read after the last step and any silence."""
@@ -272,9 +256,8 @@ class StepSequence:
             return False
         return not has_reading_missed(self.confirmed_cluster, _WHOLE_NODE, vm.owner, vm.id)
 
-    def _break(self, reason: str, update: Update, *, is_wanted: bool = False) -> None:
-        self.is_over = True
-        self._journal.break_sequence(self._sent[-1].id, reason, update.reading, is_wanted=is_wanted)
+    def _break(self, reason: str, update: Update) -> None:
+        self._journal.break_sequence(self._sent[-1].id, reason, update.reading)
 
 
 def _silent_names(seen: GoalInReading) -> str:
@@ -283,25 +266,3 @@ def _silent_names(seen: GoalInReading) -> str:
 
 def _vms_of(steps: list[StepProposal], *kinds: RealStepKind) -> set[str]:
     return {step.goal.vm for step in steps if step.goal.kind in kinds}
-
-
-def find_unfinished_sequences(journal: StepJournal) -> list[str]:
-    """Return the IDs of the last steps of the sequences that an earlier run of hvgui may have left unfinished."""
-    in_sequences = [(step, step.sent.place) for step in journal.steps if step.sent.place is not None]
-    followed_ids = {place.previous_id for _, place in in_sequences}
-    last_steps = (step for step, _ in in_sequences if step.sent.id not in followed_ids)
-    return [step.sent.id for step in last_steps if step.sequence_break is None]
-
-
-def end_unfinished_sequences(journal: StepJournal, last_ids: list[str], reading: LightReading) -> list[str]:
-    """Record the end of each such sequence whose last step is settled, and return the IDs of the other last steps."""
-    open_ids = []
-    for step_id in last_ids:
-        last = journal.step_with_id(step_id)
-        if last.is_open or not reading.cluster_answers:
-            open_ids.append(step_id)
-        elif last.state is not RealStepState.DONE:
-            journal.break_sequence(step_id, "", reading)
-        elif last.expects_next:
-            journal.break_sequence(step_id, _RESTARTED, reading)
-    return open_ids

@@ -10,15 +10,19 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import one_line
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
     REVERTING_KINDS,
+    SHUTDOWN_KINDS,
     FailureChecked,
     FailureClosed,
+    LaterRecord,
     RealStepKind,
     RealStepState,
     ScriptEnd,
     SentStep,
     SequenceBreak,
+    SequenceFinished,
     StepAnswer,
     StepCause,
     StepEnd,
@@ -28,6 +32,8 @@ from hvgui.exchange.recording.step_records import (
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.steps.explanation import FailureExplanation
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
+from hvgui.real_cluster.steps.settling import TOO_LATE_MS
+from hvgui.real_cluster.steps.vm_facts import start_time_ms
 from hvgui.requests.core.console import as_one_statement
 
 _SETTLED_LATER = "A later poll settles it. That can take several minutes, because its command may still arrive."
@@ -56,8 +62,14 @@ class ExecutedStep(msgspec.Struct, frozen=True):
     end: StepEnd | None = None
     answer: StepAnswer | None = None
     sequence_break: SequenceBreak | None = None
-    is_failure_closed: bool = False
+    closing: FailureClosed | None = None
     check: FailureChecked | None = None
+    is_sequence_finished: bool = False
+
+    @property
+    def is_failure_closed(self) -> bool:
+        """Return whether the step has had a failure that was fixed or dismissed."""
+        return self.closing is not None
 
     @property
     def state(self) -> RealStepState:
@@ -90,6 +102,19 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         return self.sent.place is not None and bool(self.sent.place.later_titles) and self.sequence_break is None
 
     @property
+    def awaits_boot(self) -> bool:
+        """Return whether it's the last step of a sequence that only ends when a VM that it has started is up."""
+        place = self.sent.place
+        if place is None or place.later_titles or not place.started_vm:
+            return False
+        return self.sequence_break is None and not self.is_sequence_finished
+
+    @property
+    def is_sequence_going_on(self) -> bool:
+        """Return whether another step follows it, or the wait for a boot."""
+        return self.expects_next or self.awaits_boot
+
+    @property
     def has_broken_sequence(self) -> bool:
         """Return whether the step's sequence has ended early, and not because the user has asked for that."""
         return self.sequence_break is not None and not self.sequence_break.is_wanted
@@ -105,10 +130,12 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         if self.sequence_break is None or sent.place is None:
             return False
         is_done = self.state is RealStepState.DONE
-        if not sent.place.restarts_vm or (is_done and sent.goal.kind is RealStepKind.START):
+        state = self.sequence_break.vm_state
+        if is_done and sent.goal.kind is RealStepKind.START:
+            return self.has_broken_sequence and state is not None and not state.holds_memory
+        if not sent.place.restarts_vm:
             return False
         may_still_stop = sent.stops_vm and not is_done
-        state = self.sequence_break.vm_state
         return may_still_stop or state is None or not state.holds_memory
 
     @property
@@ -183,6 +210,8 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         if broken is None:
             if self.expects_next and self.state in (RealStepState.RUNNING, RealStepState.DONE):
                 yield f"Next step: {self.sent.place.later_titles[0]}."
+            elif self.state is RealStepState.DONE and self.awaits_boot:
+                yield "The steps end when the last VM that they have started is up."
             elif self.state is RealStepState.DONE and self.sent.place.earlier_titles:
                 yield f"The steps before it are done too: {'; '.join(self.sent.place.earlier_titles)}."
             return
@@ -231,14 +260,16 @@ class ExecutedStep(msgspec.Struct, frozen=True):
             return "It waits until the VM's settings show the result."
         return "It's in progress until the cluster shows the result."
 
-    def after(self, record: StepAnswer | StepEnd | SequenceBreak | FailureClosed | FailureChecked) -> ExecutedStep:
+    def after(self, record: LaterRecord) -> ExecutedStep:
         """Return the step with a later record."""
         if isinstance(record, StepAnswer):
             return replace(self, answer=record)
         if isinstance(record, SequenceBreak):
             return replace(self, sequence_break=record)
         if isinstance(record, FailureClosed):
-            return replace(self, is_failure_closed=True)
+            return replace(self, closing=record)
+        if isinstance(record, SequenceFinished):
+            return replace(self, is_sequence_finished=True)
         if isinstance(record, FailureChecked):
             return replace(self, check=record)
         return replace(self, end=record)
@@ -277,18 +308,39 @@ def carried_steps(records: Iterable[StepRecord]) -> dict[str, ExecutedStep]:
     return steps
 
 
-def unended_steps(steps: Sequence[ExecutedStep]) -> list[ExecutedStep]:
-    """Return the steps that are open, and those after which the next one of their sequence is yet to be sent."""
+def last_steps_of_sequences(steps: Sequence[ExecutedStep]) -> list[ExecutedStep]:
+    """Return the step that each sequence has sent last."""
     followed_ids = {step.sent.place.previous_id for step in steps if step.sent.place is not None}
-    return [step for step in steps if step.is_open or (step.expects_next and step.sent.id not in followed_ids)]
+    return [step for step in steps if step.sent.place is not None and step.sent.id not in followed_ids]
+
+
+def unended_steps(steps: Sequence[ExecutedStep]) -> list[ExecutedStep]:
+    """Return the steps that are open, and the last step of each sequence that goes on."""
+    going_on_ids = {step.sent.id for step in last_steps_of_sequences(steps) if step.is_sequence_going_on}
+    return [step for step in steps if step.is_open or step.sent.id in going_on_ids]
+
+
+def may_still_shut_down(step: ExecutedStep, reading: LightReading) -> bool:
+    """Return whether a step has asked a guest to shut down, which may yet do so. Its VM may show as running."""
+    if step.sent.goal.kind not in SHUTDOWN_KINDS:
+        return False
+    if step.end is None or step.is_open:
+        return True
+    if step.end.cause in (StepCause.CONFIRMED, StepCause.CANCELED, StepCause.NOT_SENT):
+        return False
+    has_started_since = (start_time_ms(step.sent.goal.vm, reading) or 0) > step.sent.time_ms
+    is_recent = reading.time_ms - step.end.time_ms <= TOO_LATE_MS
+    return not has_started_since and (is_recent or step.is_abandoned)
 
 
 def steps_of_recording(records: Iterable[StepRecord]) -> tuple[ExecutedStep, ...]:
     """Return the steps of a recording that is only shown. Nothing there tells how one without an end has ended."""
-    return tuple(
-        replace(step, end=step.end or StepEnd(step.sent.time_ms, step.sent.id, StepCause.HVGUI_ENDED))
-        for step in carried_steps(records).values()
-    )
+    return tuple(map(_without_waits, carried_steps(records).values()))
+
+
+def _without_waits(step: ExecutedStep) -> ExecutedStep:
+    end = step.end or StepEnd(step.sent.time_ms, step.sent.id, StepCause.HVGUI_ENDED)
+    return replace(step, end=end, is_sequence_finished=True)
 
 
 def step_rows(cluster: str, steps: Iterable[ExecutedStep], clock: WindowClock) -> Iterator[tuple[str, ...]]:

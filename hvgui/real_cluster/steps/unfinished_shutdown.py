@@ -12,12 +12,10 @@ from hvgui.engine.procedures.vms import lifecycle
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.recording.live_readings import LightReading
-from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, StepCause
+from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS
 from hvgui.lab.workers.process_pool import ProgressCallback
 from hvgui.real_cluster.steps.proposal import StepProposal
-from hvgui.real_cluster.steps.settling import TOO_LATE_MS
-from hvgui.real_cluster.steps.step_list import ExecutedStep
-from hvgui.real_cluster.steps.vm_facts import start_time_ms
+from hvgui.real_cluster.steps.step_list import ExecutedStep, may_still_shut_down
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import INTERRUPTS_SHUTDOWN, TurnOffVm, is_shutting_down
 
@@ -29,19 +27,6 @@ def why_not_turn_off(requests: Iterable[Request], cluster: Cluster, steps: Seque
             waits = f"hvgui still waits for {vm.name} to shut down, and Hyper-V can refuse Turn off meanwhile."
             return f"{waits} If it hangs, select Stop waiting in Steps carried out."
     return ""
-
-
-def may_still_shut_down(step: ExecutedStep, reading: LightReading) -> bool:
-    """Return whether a step has asked a guest to shut down, which may yet do so. Its VM may show as running."""
-    if step.sent.goal.kind not in SHUTDOWN_KINDS:
-        return False
-    if step.end is None or step.is_open:
-        return True
-    if step.end.cause in (StepCause.CONFIRMED, StepCause.CANCELED, StepCause.NOT_SENT):
-        return False
-    has_started_since = (start_time_ms(step.sent.goal.vm, reading) or 0) > step.sent.time_ms
-    is_recent = reading.time_ms - step.end.time_ms <= TOO_LATE_MS
-    return not has_started_since and (is_recent or step.is_abandoned)
 
 
 def find_interrupted_shutdown(

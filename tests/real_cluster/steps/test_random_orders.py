@@ -6,7 +6,6 @@ import random
 import pytest
 from msgspec.structs import replace
 
-from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind
@@ -14,7 +13,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
-from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.allowed import objections, restarted_vms, shut_down_and_change
 from hvgui.real_cluster.steps.senders import translate_request
 from hvgui.real_cluster.steps.step_list import unended_steps
@@ -28,6 +27,7 @@ from hvgui.requests.vms.settings import RenameVm, SetDvdDrive
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.confirmed_changes import assert_all_changes_were_confirmed
+from tests.harness.real_cluster.powered_cluster import PoweredCluster
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
@@ -35,23 +35,9 @@ SEEDS = range(80 if os.environ.get("HVGUI_TEST_LONG") else 8)
 FINAL_INTERRUPTIONS = ("read only", "disconnection", "restart", "stop waiting")
 """A sequence sends nothing after these."""
 INTERRUPTIONS = (*FINAL_INTERRUPTIONS, "error", "silent node", "silent own node", "stop after this VM")
+MISHAPS = ("dies while booting", "reset by a colleague", "restarted by a colleague")
+"""What happens to a guest without hvgui's doing, at any moment of a sequence or while its confirmation is open."""
 BEFORE_SECOND_TRY = ("nothing", "nothing", "start", "dismiss", "select fewer")
-
-
-class PoweredCluster(SimulatedCluster):
-    """As on Hyper-V, a VM is read as running as soon as it has power. Some guests never have a heartbeat."""
-
-    without_heartbeat = frozenset()
-
-    def light_reading(self):
-        reading = super().light_reading()
-        jobs = tuple(job for job in reading.jobs if job.kind is not TaskKind.START)
-        return replace(reading, vms=tuple(map(self._as_read, reading.vms)), jobs=jobs)
-
-    def _as_read(self, vm):
-        if vm.state is VmState.STARTING:
-            vm = replace(vm, state=VmState.RUNNING, heartbeat=GuestHeartbeat.NO_CONTACT)
-        return replace(vm, heartbeat=None) if vm.id in self.without_heartbeat else vm
 
 
 def make_cluster(chance):
@@ -74,6 +60,7 @@ def make_cluster(chance):
     for vm in vms:
         carry_out(StartVm(vm.id))
     simulated.without_heartbeat = {vm.guid.lower() for vm in vms if chance.random() < 0.3}
+    simulated.early_answerers = {vm.guid.lower() for vm in vms if chance.random() < 0.5}
     return simulated
 
 
@@ -116,11 +103,19 @@ class Play:
         self.meant_to_run = set()
         self.named_vms = set()
         """The VMs of which the last confirmation has said that they may be unavailable."""
+        self.confirmed_ids = set()
+        self.mishap_chance = 0.0
+        self.struck_vms = set()
+        """The VMs that a mishap has turned off, so that no step of hvgui's is to blame."""
         self.connect()
 
     def connect(self):
         self.carried = CarriedCluster(self.recording, SteppedSource(self.simulated), self)
         self.allow()
+
+    def confirm(self, proposal):
+        self.confirmed_ids.update(part.id for part in proposal.every_step)
+        self.carried.send(proposal)
 
     def allow(self):
         assert self.carried.gate.allow(self.carried.session.name, may_lose=True)
@@ -132,16 +127,20 @@ class Play:
     # As the sender
 
     def send(self, proposal, record, on_result):
-        assert proposal.id not in self.sent_ids
+        assert proposal.id in self.confirmed_ids - self.sent_ids
         self.sent_ids.add(proposal.id)
         if self.is_denied:
             on_result(ScriptResult(ScriptEnd.ERROR, "Access is denied."))
             return
         if isinstance(proposal.request, ShutDownVm):
-            assert self.list_absent_vms() <= self.named_vms
+            assert self.list_absent_vms() - {self.real.vms[proposal.request.vm].guid} <= self.named_vms
+        if isinstance(proposal.request, StartVm):
+            # From now on, the next stop has to wait for it again.
+            self.named_vms.discard(self.real.vms[proposal.request.vm].guid)
         outcome = self.simulated.apply(translate_request(proposal.request, record, self.real))
-        assert outcome.accepted, outcome.problems
-        on_result(ScriptResult(ScriptEnd.FINISHED))
+        # A guest that was restarted after its confirmation had named it, or as the first, refuses the shutdown.
+        assert outcome.accepted or self.mishap_chance, outcome.problems
+        on_result(ScriptResult(ScriptEnd.FINISHED if outcome.accepted else ScriptEnd.ERROR))
 
     def find(self, _step_id, on_result):
         on_result(ScriptResult(ScriptEnd.LOST))
@@ -151,8 +150,31 @@ class Play:
 
     # As the administrator
 
+    def strike(self):
+        """Let something happen to a guest that is meant to run, and that no step is working on."""
+        busy_ids = {step.sent.goal.vm for step in self.carried.gate.steps if step.is_open}
+        idle_vms = [
+            vm for vm in self.real.vms.values() if vm.guid in self.meant_to_run and vm.guid.lower() not in busy_ids
+        ]
+        mishap = self.chance.choice(MISHAPS)
+        state = VmState.STARTING if mishap == "dies while booting" else VmState.RUNNING
+        for vm in [vm for vm in self.chance.sample(idle_vms, len(idle_vms)) if vm.state is state][:1]:
+            if mishap == "reset by a colleague":
+                self.simulated.apply(ResetVm(vm.id))
+                continue
+            self.simulated.apply(TurnOffVm(vm.id))
+            self.struck_vms.add(vm.guid)
+            if mishap == "restarted by a colleague":
+                self.simulated.apply(StartVm(vm.id))
+
     def poll(self, seconds=35):
+        if self.mishap_chance and self.chance.random() < self.mishap_chance:
+            self.strike()
+        finished_count = sum(step.is_sequence_finished for step in self.carried.gate.steps)
         self.carried.read(seconds=seconds)
+        finished = [step for step in self.carried.gate.steps if step.is_sequence_finished]
+        for step in finished[finished_count:]:
+            assert any(vm.is_running for vm in self.real.vms.values() if vm.guid.lower() == step.sent.place.started_vm)
         for step in self.carried.gate.steps:
             assert not (step.is_open and step.state is RealStepState.UNKNOWN), step.result
 
@@ -178,7 +200,7 @@ class Play:
             self.poll()  # Right after a start, no uptime could show it.
         before = self.real.fork()
         proposal = self.carried.prepare(request)
-        self.carried.send(proposal)
+        self.confirm(proposal)
         if self.chance.random() < 0.2:
             self.silence(proposal.goal.node)
         self.finish()
@@ -224,16 +246,23 @@ class Play:
             requests += shut_down_and_change(change.vm, [change]) if is_restart else [change]
         if not restarted_vms(requests):
             return False
-        answer = self.carried.gate.prepare(tuple(requests))
-        for _ in range(10):
+        answer = self.carried.gate.prepare(tuple(requests), None, [change.vm for change in wanted_changes])
+        for _ in range(40):
             if not answer.done():
                 self.poll(10)
         if all(self.real.vms[change.vm].vcpus == change.vcpus for change in wanted_changes):
             return False  # Only the new reading has shown that.
-        proposal = answer.result(0)
-        self.named_vms = {vm.guid for vm in vms.values() for text in proposal.step.remarks if text.startswith(vm.name)}
-        self.carried.send(proposal)
-        return True
+        sent_count = len(self.sent_ids)
+        try:
+            proposal = answer.result(0)
+            remarks = proposal.step.remarks
+            self.named_vms = {vm.guid for vm in vms.values() for text in remarks if text.startswith(vm.name)}
+            if self.mishap_chance:
+                self.poll(5)  # The confirmation is open for a moment.
+            self.confirm(proposal)
+        except LabError:
+            assert self.mishap_chance and len(self.sent_ids) == sent_count
+        return len(self.sent_ids) > sent_count
 
     def interrupt_and_repeat(self, interruption):
         vms = [vm for vm in self.carried.cluster.vms.values() if vm.is_running]
@@ -242,7 +271,7 @@ class Play:
         changes = list(map(change_processors, vms))
         for each in (interruption, self.chance.choice(INTERRUPTIONS), None):
             if not self.shut_down_and_change(changes):
-                break
+                continue
             self.interrupt_sequence(each, most_polls=8 * len(changes))
             self.chance.shuffle(changes)
             changes = self.turn_to_second_try(changes)
@@ -263,13 +292,13 @@ class Play:
         assert not unended_steps(self.carried.gate.steps), last.result
         if interruption in FINAL_INTERRUPTIONS:
             assert len(self.sent_ids) == sent_count
-        if interruption in (None, "silent own node"):
+        if interruption in (None, "silent own node") and not self.mishap_chance:
             assert last.sequence_break is None or last.sent.goal.kind is RealStepKind.START, last.result
         while any(task.kind is not TaskKind.START for task in self.real.tasks.values()):
             self.poll(20)
         offered = {step.sent.goal.vm for step in self.carried.gate.steps if step.offers_start and step.has_open_failure}
         for vm in self.real.vms.values():
-            if vm.guid in self.meant_to_run and vm.state is VmState.OFF:
+            if vm.guid in self.meant_to_run - self.struck_vms and vm.state is VmState.OFF:
                 assert vm.guid.lower() in offered
 
     def turn_to_second_try(self, changes):
@@ -280,7 +309,7 @@ class Play:
             return changes
         match self.chance.choice(BEFORE_SECOND_TRY):
             case "start":
-                self.carried.send(self.carried.prepare(StartVm(left[0].id)))
+                self.confirm(self.carried.prepare(StartVm(left[0].id)))
                 self.carried.settle()
             case "dismiss":
                 self.meant_to_run.remove(left[0].guid)
@@ -317,6 +346,17 @@ def test_repeated_sequences_stop_no_vm_while_another_is_absent_unannounced(tmp_p
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize("seed", SEEDS)
+def test_no_vm_is_stopped_unannounced_while_a_guest_dies_or_is_restarted_by_somebody_else(tmp_path, seed):
+    play = Play(tmp_path / "steps.hvrec", 2_000 + seed)
+    play.mishap_chance = 0.25
+    try:
+        play.interrupt_and_repeat(None)
+    finally:
+        play.carried.session.close()
+
+
+@pytest.mark.thorough
 def test_sequence_over_several_vms_and_the_return_from_it_change_only_what_was_confirmed(tmp_path):
     play = Play(tmp_path / "steps.hvrec", 0)
     first, _, last = play.carried.cluster.vms.values()
@@ -331,7 +371,7 @@ def test_sequence_over_several_vms_and_the_return_from_it_change_only_what_was_c
         for requests in (sequence, TakeSnapshot(first.id, "Changed"), ApplySnapshot(first.id, first.snapshots[0].id)):
             before = play.real.fork()
             proposal = play.carried.prepare(requests)
-            play.carried.send(proposal)
+            play.confirm(proposal)
             play.finish()
             assert_all_changes_were_confirmed(proposal, before, play.real)
     finally:

@@ -124,7 +124,7 @@ def test_a_vm_without_a_heartbeat_gets_its_assumed_boot_as_the_confirmation_says
     carried.send(proposal)
     carried.finish(seconds=15)
     start, next_stop = carried.gate.steps[2:4]
-    assert next_stop.sent.time_ms - start.end.time_ms >= 1000 * RECORD.profile.timings.boot_seconds
+    assert next_stop.sent.time_ms - start.sent.time_ms >= 1000 * RECORD.profile.timings.boot_seconds
     assert list_sent_kinds(carried) == ONE_TURN * 2
 
 

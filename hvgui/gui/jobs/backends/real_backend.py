@@ -220,7 +220,7 @@ class RealBackend(Backend):
     def status(self) -> Brief | None:
         if (last := self._last_of_sequence()) is not None:
             _, rating = step_state(last)
-            if last.expects_next and not rating.is_trouble:
+            if last.is_sequence_going_on and not rating.is_trouble:
                 rating = Rating.IN_PROGRESS
             return replace(step_brief(last), rating=rating)
         steps = self._steps(self._step_ids)
@@ -309,7 +309,7 @@ def _status_of_several(steps: Sequence[ExecutedStep], cancellations: Sequence[Ex
 def _phase_of_sequence(last: ExecutedStep, part: JobPart) -> JobPhase:
     if last.state is RealStepState.DONE and last.sequence_break is not None:
         return JobPhase.FAILED if last.has_broken_sequence else JobPhase.CANCELED
-    if last.state is RealStepState.DONE and last.expects_next:
+    if last.state is RealStepState.DONE and last.is_sequence_going_on:
         return JobPhase.SENT if part.work is None else JobPhase.RUNNING
     return _phase_of_step(last, part)
 

@@ -28,6 +28,8 @@ def step_state(step: ExecutedStep) -> tuple[str, Rating]:
         return tr("Canceled"), NEUTRAL
     if step.has_unsettled_error or (step.state is RealStepState.DONE and step.has_broken_sequence):
         rating = Rating.WARNING
+    elif step.state is RealStepState.DONE and step.awaits_boot:
+        return tr("Waiting"), Rating.IN_PROGRESS
     return tr(name), rating
 
 
@@ -54,12 +56,13 @@ def step_in_progress(step: ExecutedStep, sequence: SequenceStatus | None) -> tup
     template = "Step {number} of {count}: {title}"
     number = len(place.earlier_titles) + 1
     count = number + len(place.later_titles)
-    if step.state is RealStepState.DONE and step.expects_next:
+    awaited = "" if sequence is None else sequence.awaited
+    is_vm_finished = all(goal.vm != step.sent.goal.vm for goal in place.later_goals[:1])
+    ends_here = is_vm_finished and sequence is not None and sequence.stops_after_vm
+    if step.state is RealStepState.DONE and step.expects_next and not ends_here:
         title = tr(template, number=number + 1, count=count, title=place.later_titles[0])
-        if sequence is not None and sequence.awaited:
-            return title, sequence.awaited
-        return title, tr("hvgui checks it again before it's sent.")
-    return tr(template, number=number, count=count, title=step.sent.title), step.result
+        return title, awaited or tr("hvgui checks it again before it's sent.")
+    return tr(template, number=number, count=count, title=step.sent.title), awaited or step.result
 
 
 def describe_unsent_steps(steps: Sequence[ExecutedStep], cluster: Cluster) -> str:

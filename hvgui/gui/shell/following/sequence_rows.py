@@ -50,7 +50,7 @@ class SequenceRow(QFrame):
             rating = Rating.WARNING
         elif sequence is not None and sequence.stops_after_vm and not why_not:
             why_not = tr("hvgui stops after {vm}.", vm=vm)
-            text = f"{why_not} {text}" if rating.is_trouble else why_not
+            text = f"{why_not} {text}" if rating.is_trouble or sequence.awaited else why_not
         self.sentences.show_message(f"{title}. {text}")
         set_tone(self, rating)
         self._icon.show_tone(rating, "" if rating.is_trouble else "hourglass")

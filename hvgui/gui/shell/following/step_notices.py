@@ -43,7 +43,8 @@ class StepNotices(QObject):
         for step_id in failed_ids & self._shown.keys():
             self._notice.withdraw(self._shown.pop(step_id))
         changed_ids -= failed_ids
-        changed_ids -= {step.sent.id for step in steps if step.sent.place and (step.is_open or step.expects_next)}
+        in_sequences = (step for step in steps if step.sent.place is not None)
+        changed_ids -= {step.sent.id for step in in_sequences if step.is_open or step.is_sequence_going_on}
         if not changed_ids:
             return
         open_failure_ids = {step.sent.id for step in steps if step.has_open_failure}

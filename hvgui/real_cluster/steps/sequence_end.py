@@ -1,0 +1,53 @@
+"""Records how a sequence ends that has nothing more to send, also if an earlier run of hvgui has begun it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from hvgui.exchange.recording.step_records import RealStepState
+from hvgui.real_cluster.following.follower import Update
+from hvgui.real_cluster.steps.absent_vms import Prospect
+from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
+from hvgui.real_cluster.steps.journal import StepJournal
+from hvgui.real_cluster.steps.step_list import ExecutedStep, last_steps_of_sequences
+
+RESTARTED = "hvgui was closed or disconnected meanwhile."
+_STOPPED_AFTER_VM = "Stop after this VM was selected."
+_STOPPED_BY_LATER_STEP = "A later step has stopped the VM before it was up."
+
+
+def end_when_up(journal: StepJournal, last: ExecutedStep, update: Update) -> str:
+    """End a sequence once the last VM that it has started is up, or won't be. Until then, return what it waits for."""
+    step_id = last.sent.id
+    reading = update.reading
+    presence = journal.presence(update)
+    vm_id = "" if last.sent.place is None else last.sent.place.started_vm
+    absent = presence.as_read(vm_id) if vm_id else None
+    if absent is None and last.expects_next:
+        journal.break_sequence(step_id, _STOPPED_AFTER_VM, reading, is_wanted=True)
+    elif absent is None:
+        journal.finish_sequence(step_id)
+    elif (newest := presence.last_steps.get(vm_id)) is not None and newest.sent.interrupts_vm:
+        journal.break_sequence(step_id, _STOPPED_BY_LATER_STEP, reading, is_wanted=True)
+    elif absent.prospect is Prospect.STAYS_DOWN:
+        journal.break_sequence(step_id, f"{absent.name} was {absent.condition} again before it was up.", reading)
+    elif reading.time_ms - last.sent.time_ms > MAX_DOWNTIME_MS:
+        reason = f"{absent.name} wasn't up within 15 minutes. It was {absent.condition}."
+        journal.break_sequence(step_id, reason, reading)
+    else:
+        return absent.wait_sentence
+    return ""
+
+
+def end_earlier_sequences(journal: StepJournal, running_ids: Collection[str], update: Update) -> None:
+    """End the sequences that an earlier run of hvgui has left. `running_ids` are the steps of this run's sequences."""
+    for last in last_steps_of_sequences(journal.steps):
+        is_ended = last.sequence_break is not None
+        if is_ended or last.sent.id in running_ids or last.is_open or not update.reading.cluster_answers:
+            continue
+        if last.state is not RealStepState.DONE:
+            journal.break_sequence(last.sent.id, "", update.reading)
+        elif last.expects_next:
+            journal.break_sequence(last.sent.id, RESTARTED, update.reading)
+        elif last.awaits_boot:
+            end_when_up(journal, last, update)
