@@ -20,6 +20,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.ids import VmId
@@ -99,6 +100,8 @@ class WantedStep(msgspec.Struct, frozen=True, eq=False):
     """What the dialog that asks for it has warned of. The confirmation's color is never better."""
     selected_vms: frozenset[VmId] = frozenset()
     """The VMs that this dialog is about, even if they need no change."""
+    seen_vms: tuple[VirtualMachine, ...] = ()
+    """The VMs as this dialog has read them. It has the others as they are now."""
 
 
 class Bridge(QObject):
@@ -248,9 +251,10 @@ class Bridge(QObject):
         companions: tuple[Request, ...] = (),
         job_verdict: Remark | None = None,
         selected_vms: Collection[VmId] = (),
+        seen_vms: tuple[VirtualMachine, ...] = (),
     ) -> WantedStep:
         """Ask for the confirmation of a step on a followed cluster. This sends nothing."""
-        wanted = WantedStep(request, text, companions, job_verdict, frozenset(selected_vms))
+        wanted = WantedStep(request, text, companions, job_verdict, frozenset(selected_vms), seen_vms)
         self.step_wanted.emit(wanted)
         return wanted
 

@@ -56,6 +56,7 @@ from hvgui.real_cluster.steps.senders import StepSender, signed_in_user
 from hvgui.real_cluster.steps.sequence import MADE_READ_ONLY, STOPPED_WAITING, SequenceStatus, StepSequence
 from hvgui.real_cluster.steps.sequence_end import end_earlier_sequences
 from hvgui.real_cluster.steps.stale_forecasts import ForecastBasis, has_restarted, is_no_worse, why_not_as_confirmed
+from hvgui.real_cluster.steps.stale_requests import SeenVms, why_stale
 from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS
 from hvgui.real_cluster.steps.unfinished_shutdown import (
@@ -102,6 +103,8 @@ class ChangeGate:
         self._failure_checker = FailureChecker(session, self._journal)
         self._preparing: list[Preparation] = []
         self._newest: Future[StepProposal] | None = None
+        self._last_asked: tuple[tuple[Request, ...], SeenVms] = ((), {})
+        """The requests that were last prepared and not sent, with their VMs as the user has seen them."""
         self._unsent: _ProposalBasis | None = None
         """The newest proposal, which is the only one that can be sent."""
         session.on_update = self._on_update
@@ -154,21 +157,33 @@ class ChangeGate:
         return next((self.withheld[kind] for kind in kinds if kind in self.withheld), "")
 
     def prepare(
-        self, requested: Asked, values: Mapping[str, str] | None = None, selected_vms: Collection[VmId] = ()
+        self,
+        requested: Asked,
+        values: Mapping[str, str] | None = None,
+        selected_vms: Collection[VmId] = (),
+        seen_vms: SeenVms | None = None,
+        *,
+        is_preview: bool = False,
     ) -> Future[StepProposal]:
         """Return a proposal from a new reading. `values` answer the step's questions. Nothing is sent.
 
-        `selected_vms` may have VMs that need no change, but that an earlier try has left off.
+        `selected_vms` may have VMs that need no change, but that an earlier try has left off. `seen_vms` are the VMs as
+        the dialog has read them. Without them, a request means its VM as it was when the gate first got that request.
         """
-        query = Preparation(requests_in(requested), dict(values or {}), frozenset(selected_vms), is_preview=False)
+        query = Preparation(
+            requests_in(requested), dict(values or {}), frozenset(selected_vms), dict(seen_vms or {}), is_preview
+        )
         return self._post(query.answer, partial(self._prepare, query))
 
     def preview(
-        self, requested: Asked, values: Mapping[str, str] | None = None, selected_vms: Collection[VmId] = ()
+        self,
+        requested: Asked,
+        values: Mapping[str, str] | None = None,
+        selected_vms: Collection[VmId] = (),
+        seen_vms: SeenVms | None = None,
     ) -> Future[StepProposal]:
         """Like `prepare`, but for a read-only cluster. A preview can never be sent, even if changes get allowed."""
-        query = Preparation(requests_in(requested), dict(values or {}), frozenset(selected_vms), is_preview=True)
-        return self._post(query.answer, partial(self._prepare, query))
+        return self.prepare(requested, values, selected_vms, seen_vms, is_preview=True)
 
     def describe_wait(self, answer: Future[StepProposal]) -> str:
         """Return a sentence on what a proposal waits for that `go_on` would skip, or an empty text."""
@@ -309,7 +324,11 @@ class ChangeGate:
     def _prepare(self, query: Preparation) -> None:
         self._unsent = None
         self._newest = query.answer
-        last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
+        last_requests, last_seen_vms = self._last_asked
+        if list(map(id, query.requests)) == list(map(id, last_requests)):
+            query.seen_vms = {**last_seen_vms, **query.seen_vms}
+        self._last_asked = (query.requests, query.seen_vms)
+        last, cluster = self._reading_for(query)
         if self._session.window.is_in_past:
             raise LabError("Nothing is sent while the past is shown. Select Now first.")
         now = self._session.follower.clock.moment(self._now_ms())
@@ -321,13 +340,20 @@ class ChangeGate:
         else:
             self._finish_proposal(query, last, cluster, proposal_without_forecast(query.requests, cluster))
 
+    def _reading_for(self, query: Preparation) -> tuple[Update, Cluster]:
+        # This comes first, because the other checks would judge the wrong adapter or disk.
+        last = self._session.follower.last
+        if last is not None and (why_not := why_stale(query.requests, query.seen_vms, last.record)):
+            raise LabError(why_not)
+        return self._checked_reading(query.requests, is_preview=query.is_preview)
+
     def _go_on(self, answer: Future[StepProposal]) -> None:
         for query in self._preparing:
             if query.answer is answer and query.awaited:
                 _run_or_fail(answer, partial(self._forecast, query))
 
     def _forecast_if_ready(self, query: Preparation) -> None:
-        last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
+        last, cluster = self._reading_for(query)
         unread = query.check_reading(self._session.live, cluster)
         query.awaited = self._describe_awaited_vm(query, last, cluster) or unread
         if not query.awaited:
@@ -335,7 +361,7 @@ class ChangeGate:
 
     def _forecast(self, query: Preparation) -> None:
         self._preparing = [other for other in self._preparing if other is not query]
-        last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
+        last, cluster = self._reading_for(query)
         requests = self._selection(query, last, cluster).put_first(query.requests, query.selected_vms)
         if requests != query.requests:
             self._checked_reading(requests, is_preview=query.is_preview)
@@ -522,6 +548,8 @@ class ChangeGate:
         if not answer.set_running_or_notify_cancel():
             return
         self._journal.begin(sent_steps)
+        if place is None or not place.previous_id:
+            self._last_asked = ((), {})
         for step in proposal.all_steps:
             self._failure_checker.watch(step.id, step.request, last.record)
             self._sender.send(step, last.record, self._journal.listener_for(step.id))

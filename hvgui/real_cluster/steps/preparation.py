@@ -18,20 +18,17 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed, last_known_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.recording.step_records import FactSubject
 from hvgui.real_cluster.following.live_cluster import LiveCluster
 from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE, restarted_vms, vm_id_of
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
 from hvgui.real_cluster.steps.permission import loses_something
 from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.second_try import SelectedVms, why_not_start
-from hvgui.real_cluster.steps.vm_facts import setting_values
+from hvgui.real_cluster.steps.stale_requests import takes_change_back
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
 
 _NAMED_VMS = 3
-_WRITTEN_TOGETHER = (FactSubject.MEMORY, FactSubject.PROCESSORS, FactSubject.SWITCH, FactSubject.VLAN)
-"""The subjects whose requests carry more of the old values than the user has entered, or the place of an adapter."""
 
 
 @dataclass(eq=False)
@@ -41,12 +38,13 @@ class Preparation:
     requests: tuple[Request, ...]
     values: Mapping[str, str]
     selected_vms: frozenset[VmId]
+    seen_vms: dict[VmId, VirtualMachine]
+    """The VMs of the requests, as the user has seen them."""
     is_preview: bool
     answer: Future[StepProposal] = field(default_factory=Future)
     asked_ms: int = 0
     awaited: str = ""
     """A sentence on what it waited for at the last reading."""
-    _first_cluster: Cluster | None = None
     _unread_vms: set[VmId] = field(default_factory=set)
 
     @property
@@ -57,11 +55,11 @@ class Preparation:
     def begin_reading(self, live: LiveCluster, cluster: Cluster) -> None:
         """Ask for the settings of the VMs."""
         self.asked_ms = live.recording_clock.now_ms()
-        self._first_cluster = cluster
         for request in filter(_needs_settings, self.requests):
             vm = kind_for(request).vm_of(request, cluster)
             if vm is not None and vm.id not in self._unread_vms:
                 self._unread_vms.add(vm.id)
+                self.seen_vms.setdefault(vm.id, vm)
                 live.read_vm(cluster.nodes[vm.owner].name, vm.guid.lower())
 
     def check_reading(self, live: LiveCluster, cluster: Cluster) -> str:
@@ -96,12 +94,7 @@ class Preparation:
             yield Remark(Rating.WARNING, f"{text} Check in the table whether this takes that back.")
 
     def _has_changed(self, step: StepProposal, vm: VirtualMachine, cluster: Cluster) -> bool:
-        first = self._first_cluster
-        if first is None or vm.id not in first.vms:
-            return False
-        subjects = {fact.subject for fact in step.goal.facts}.intersection(_WRITTEN_TOGETHER)
-        old = [setting_values(subject, first, first.vms[vm.id]) for subject in subjects]
-        return old != [setting_values(subject, cluster, vm) for subject in subjects]
+        return vm.id in self.seen_vms and takes_change_back(step.goal, self.seen_vms[vm.id], vm, cluster)
 
 
 def describe_states_afterward(proposal: StepProposal, selection: SelectedVms, cluster: Cluster) -> Iterator[Remark]:

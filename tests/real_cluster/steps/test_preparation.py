@@ -5,13 +5,16 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.results.rating import Rating
+from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.difference.vm_values import ChangeSubject
 from hvgui.real_cluster.steps.kinds.row_texts import loss_by_apply
+from hvgui.real_cluster.steps.stale_requests import why_stale
 from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
+from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import PauseVm, StartVm, TurnOffVm
-from hvgui.requests.vms.memory_and_processors import processors_of
+from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
 from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm, TakeSnapshot
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.scripted_cluster import small_record
@@ -49,6 +52,54 @@ def test_a_change_warns_if_it_takes_back_what_the_new_reading_has_found(carried)
     assert carried.simulated.apply(replace(old, scheduling=Scheduling(weight=300))).accepted
     proposal = carried.prepare(replace(old, scheduling=Scheduling(limit_percent=50)))
     assert [remark.rating for remark in proposal.news] == [Rating.WARNING]
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("is_handed_over", [False, True])
+def test_the_warning_of_a_change_that_is_taken_back_stays_after_check_again(carried, is_handed_over):
+    seen = carried.cluster.vms[VM]
+    settings = seen.memory.settings
+    request = SetMemory(VM, replace(settings, weight=9_000))
+    assert carried.simulated.apply(SetMemory(VM, replace(settings, buffer_percent=35))).accepted
+    if is_handed_over:
+        carried.source.read_fully()
+        carried.read()
+    for _ in range(2):
+        answer = carried.gate.prepare(request, seen_vms={VM: seen} if is_handed_over else None)
+        carried.session.work()
+        carried.read(seconds=1)
+        assert [remark.rating for remark in answer.result(0).news] == [Rating.WARNING]
+    # A dialog that is opened now has the colleague's value.
+    assert carried.prepare(SetMemory(VM, replace(carried.cluster.vms[VM].memory.settings, weight=9_000))).news == ()
+
+
+@pytest.mark.quick_cases("0-0-True")
+@pytest.mark.parametrize(
+    ("changed", "removed", "is_refused"), [(0, 0, True), (1, 0, True), (1, 1, True), (0, 1, False)]
+)
+def test_a_request_is_refused_if_its_adapter_has_gone_or_moved(carried, changed, removed, is_refused):
+    for name in ("Backup", "Spare"):
+        assert carried.simulated.apply(AddAdapter(STOPPED_VM, "Client", name=name)).accepted
+    carried.source.read_fully()
+    carried.read()
+    request = SetAdapter(STOPPED_VM, changed, vlan=30)
+    assert carried.simulated.apply(RemoveAdapter(STOPPED_VM, removed)).accepted
+    if not is_refused:
+        assert carried.prepare(request).news == ()
+        return
+    for _ in range(2):
+        with pytest.raises(LabError, match="removed or moved meanwhile"):
+            carried.prepare(request)
+
+
+@pytest.mark.parametrize(("path", "is_refused"), [("C:\\VMs\\A.VHDX", False), ("C:\\VMs\\b.vhdx", True), ("", False)])
+def test_an_expansion_is_refused_if_another_disk_has_taken_the_place(path, is_refused):
+    def with_disk(disk_path):
+        return replace(RECORD.vms[VM], disks=(replace(RECORD.vms[VM].disks[0], path=disk_path),))
+
+    request = ExpandDisk(VM, RECORD.vms[VM].disks[0].slot, 2**41)
+    now = replace(RECORD, vms=(with_disk("C:\\VMs\\a.vhdx"),))
+    assert bool(why_stale([request], {VM: with_disk(path)}, now)) is is_refused
 
 
 @pytest.mark.parametrize(("step", "rating"), [(TurnOffVm(VM), Rating.WARNING), (PauseVm(VM), Rating.IN_PROGRESS)])

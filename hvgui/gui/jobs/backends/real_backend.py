@@ -60,6 +60,8 @@ class RealBackend(Backend):
         super().__init__(job)
         self._wanted: WantedStep | None = None
         self._wanted_draft = job.draft
+        self._seen_vms = dict(self._bridge.cluster.vms)
+        """The VMs as they were when the form was filled in. Its fields don't follow a colleague's change."""
         self._wanted_cancellation: WantedStep | None = None
         self._step_ids: tuple[str, ...] = ()
         self._cancellation_ids: tuple[str, ...] = ()
@@ -85,6 +87,7 @@ class RealBackend(Backend):
             companions=draft.requests[1:],
             job_verdict=job_verdict,
             selected_vms=self._job.vms,
+            seen_vms=tuple(self._seen_vms[vm] for vm in self._job.vms if vm in self._seen_vms),
         )
 
     def wait_until(self, time_ns: int) -> None:
@@ -112,6 +115,9 @@ class RealBackend(Backend):
             self._job.start_over()
 
     def forget(self) -> None:
+        # After a refusal or a failure, the form still has its old values.
+        if any(step.state is RealStepState.DONE for step in self._steps(self._step_ids)):
+            self._seen_vms = dict(self._bridge.cluster.vms)
         self._step_ids = ()
         self._cancellation_ids = ()
 

@@ -30,11 +30,16 @@ from hvgui.requests.network.adapters import (
 )
 
 
+def _identity_of(adapter: NetworkAdapter) -> str:
+    """Real adapters can have the same MAC address, such as all zeros before their VM's first start."""
+    return adapter.real_id or adapter.mac
+
+
 class AdapterSettings:
-    """The settings of one adapter. It is identified by its MAC address, because its position may change."""
+    """The settings of one adapter. It is identified by its ID or MAC address, because its position may change."""
 
     def __init__(self, page: AdaptersPage, adapter: NetworkAdapter, place: int) -> None:
-        self.mac = adapter.mac
+        self._identity = _identity_of(adapter)
         self._built_from = adapter
         cluster = page.cluster
         name = adapter.name if len(page.first.adapters) == 1 else f"{adapter.name} {place + 1}"
@@ -90,13 +95,14 @@ class AdapterSettings:
 
     def _current(self, vm: VirtualMachine) -> NetworkAdapter:
         """Return the adapter as the VM has it now, or as it was if it has been removed."""
-        return next((adapter for adapter in vm.adapters if adapter.mac == self.mac), self._built_from)
+        return next((adapter for adapter in vm.adapters if _identity_of(adapter) == self._identity), self._built_from)
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         """Return the requests for its changes. Raises ValueError if the adapter was removed."""
         if not any(setting.is_changed for setting in (*self.settings, self.removes)):
             return
-        place = next((place for place, adapter in enumerate(vm.adapters) if adapter.mac == self.mac), None)
+        places = (place for place, adapter in enumerate(vm.adapters) if _identity_of(adapter) == self._identity)
+        place = next(places, None)
         if place is None:
             raise ValueError(tr("{adapter} has been removed from {vm} in the meantime", adapter=self.title, vm=vm.name))
         if self.removes.is_changed:
@@ -124,7 +130,7 @@ class AdaptersPage(VmPage):
         return counted(len(vm.adapters), "{count} adapter", "{count} adapters")
 
     def shape(self) -> object:
-        return tuple(adapter.mac for adapter in self.first.adapters), tuple(self.switches())
+        return tuple((adapter.real_id, adapter.mac) for adapter in self.first.adapters), tuple(self.switches())
 
     def switches(self) -> dict[str, str]:
         """Return the virtual switches of the VM's node, and "Not connected"."""

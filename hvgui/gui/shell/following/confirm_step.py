@@ -73,6 +73,8 @@ class ConfirmStep(QuestionDialog):
         self._gate = gate
         self._wanted = wanted
         self._requests = split_into_steps((wanted.request, *wanted.companions), bridge.cluster)
+        present_vms = (kind_for(request).vm_of(request, bridge.cluster) for request in self._requests)
+        self._seen_vms = {vm.id: vm for vm in (*present_vms, *wanted.seen_vms) if vm is not None}
         self._kind = kind_for(self._requests[0])
         self._loses_something = any(kind_for(request).loses_something for request in self._requests)
         self._has_table = has_row(self._requests[0])
@@ -242,7 +244,7 @@ class ConfirmStep(QuestionDialog):
             withhold_failed_steps(self._gate, self._bridge.following)  # Another window may have run the test.
         propose = self._gate.preview if self._is_preview else self._gate.prepare
         self._asked_ns = self._bridge.present_ns
-        self._preparing = propose(requests, {"ExportFolder": entered}, self._wanted.selected_vms)
+        self._preparing = propose(requests, {"ExportFolder": entered}, self._wanted.selected_vms, self._seen_vms)
         self._bridge.follow(self._preparing, self._on_proposal)
 
     def _show_wait(self) -> None:
