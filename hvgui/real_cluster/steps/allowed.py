@@ -12,7 +12,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.plan import RunbookStep, literals_and_comments
 from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing, has_row, is_real_step, kind_for
 from hvgui.real_cluster.steps.kinds.kind import AS_RUNBOOK, only_as_runbook
-from hvgui.real_cluster.steps.own_vm import read_own_vm_id
+from hvgui.real_cluster.steps.own_vm import own_vm_problems
 from hvgui.real_cluster.steps.script_commands import changing_commands, forcing_switches
 from hvgui.requests.checks.folder_checks import FOLDER_NOT_KNOWN
 from hvgui.requests.core.azure_arc import ARC_CODE
@@ -42,6 +42,7 @@ def objections(request: Request, cluster: Cluster) -> tuple[Problem, ...]:
     limits = kind_for(request).limits(request, cluster)
     return (
         *arc_problems,
+        *own_vm_problems((request,), cluster),
         *limits,
         *_unknown_folder_problems(problems),
         *_silent_node_problems(request, cluster),
@@ -124,16 +125,8 @@ def why_not_together(requests: Sequence[Request], cluster: Cluster) -> str:
         remedy = "Select fewer VMs." if is_sequence(requests) else "Select fewer VMs, or drain the node."
         return f"hvgui sends up to {MAX_STEPS_AT_ONCE} steps at a time. {remedy}"
     if is_sequence(requests):
-        return _why_not_own_vm(requests, cluster) or next(map(str, objections(requests[0], cluster)), "")
+        return next(map(str, (*own_vm_problems(requests, cluster), *objections(requests[0], cluster))), "")
     return _why_not_at_once(requests, cluster)
-
-
-def _why_not_own_vm(requests: Sequence[Request], cluster: Cluster) -> str:
-    own_id = read_own_vm_id()
-    for vm in map(cluster.vms.get, restarted_vms(requests)):
-        if own_id and vm is not None and vm.guid.lower() == own_id:
-            return f"hvgui runs in {vm.name}, so it couldn't start that VM again. Do this from another computer."
-    return ""
 
 
 def _why_not_at_once(requests: Sequence[Request], cluster: Cluster) -> str:

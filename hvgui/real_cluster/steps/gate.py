@@ -42,6 +42,7 @@ from hvgui.real_cluster.steps.failure_checker import FailureChecker
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
 from hvgui.real_cluster.steps.own_copies import warn_of_own_copies
+from hvgui.real_cluster.steps.own_vm import warn_of_own_vm
 from hvgui.real_cluster.steps.permission import NOT_ALLOWED, Permission
 from hvgui.real_cluster.steps.preparation import Preparation, describe_states_afterward
 from hvgui.real_cluster.steps.proposal import (
@@ -424,6 +425,7 @@ class ChangeGate:
         resolve_future(query.answer, proposal)
 
     def _warnings(self, proposal: StepProposal, cluster: Cluster) -> Iterator[str]:
+        yield from warn_of_own_vm([part.request for part in proposal.every_step], proposal.saved_vms, cluster)
         kind = kind_of(proposal.goal)
         # A drain whose command Windows has refused isn't the one that is running.
         running = [step for step in self.steps if step.is_open and not step.has_unsettled_error]

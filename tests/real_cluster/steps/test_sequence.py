@@ -16,7 +16,7 @@ from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from hvgui.real_cluster.steps import allowed
+from hvgui.real_cluster.steps import allowed, own_vm
 from hvgui.real_cluster.steps.evidence import GoalInReading
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.real_cluster.steps.trouble_elsewhere import _is_statement_elsewhere
@@ -140,7 +140,7 @@ def test_stop_after_this_vm_brings_it_back_and_is_no_failure(carried, sent_count
 
 
 def test_the_vm_in_which_hvgui_runs_is_not_shut_down_for_a_change(carried, monkeypatch):
-    monkeypatch.setattr(allowed, "read_own_vm_id", RECORD.vms[SECOND].guid.lower)
+    monkeypatch.setattr(own_vm, "read_own_vm_id", RECORD.vms[SECOND].guid.lower)
     with pytest.raises(LabError, match="hvgui runs in"):
         carried.prepare(change_of(carried, FIRST, SECOND))
     assert not allowed.why_not_together(change_of(carried, FIRST), carried.cluster)
