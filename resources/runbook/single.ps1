@@ -34,7 +34,9 @@ function Get-InnerCode($Exception) {
 function Write-Cause($Failure) {
     # The lines of this script in which it has failed, and the error's ID. Both are the same in every language.
     $frames = @("$($Failure.ScriptStackTrace)" -split '\r?\n' | Where-Object { $_.Contains("$PSCommandPath") })
-    $lines = @($frames | ForEach-Object { $_ -replace '^.*\D' })
+    # The number is the last one after the path. In some languages, a word follows it.
+    $afterPaths = @($frames | ForEach-Object { ($_ -split [regex]::Escape("$PSCommandPath"))[-1] })
+    $lines = @($afterPaths | ForEach-Object { [regex]::Match($_, '([0-9]+)[^0-9]*$').Groups[1].Value })
     Write-Host "hvgui-cause $($lines -join ',')$(ConvertTo-Ascii $Failure.FullyQualifiedErrorId)"
     $codes = @(Get-ExceptionChain $Failure | ForEach-Object { Get-InnerCode $_ })
     $unsigned = @($codes | ForEach-Object { [long] $_ -band 4294967295 })

@@ -19,7 +19,7 @@ from typing import IO, NamedTuple
 import msgspec
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.access_barriers import CURES, ReadTarget, cure_of
+from hvgui.cluster.rules.knowledge.access_barriers import CURES, WORKGROUP_CURE, ReadTarget, cure_of
 from hvgui.cluster.values.error_rows import FailureCause
 from hvgui.cluster.values.error_table import RPC_UNAVAILABLE
 from hvgui.cluster.values.windows_errors import code_text, codes_with_cause
@@ -27,7 +27,17 @@ from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.dll_folder import without_own_dlls
 from hvgui.exchange.inventory.access_errors import account_sentence, target_named
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.shipped import shipped_file
+from hvgui.exchange.inventory.powershell_setup import (
+    COLLECT_ELSEWHERE_CURE,
+    UNBLOCK_CURE,
+    PowerShellSetup,
+    SetupObstacle,
+    SetupPart,
+    describe_obstacles,
+    parse_setup,
+    setup_command,
+)
+from hvgui.shipped import shipped_file, shipped_folder
 
 SCRIPT_NAME = "Collect-HvguiInventory.ps1"
 USUAL_SAMPLE_SECONDS = 10
@@ -36,6 +46,9 @@ LONGEST_SAMPLE_SECONDS = 3_600
 WITHOUT_WINDOWS_POWERSHELL = "HVGUI_WITHOUT_WINDOWS_POWERSHELL"
 """While this environment variable is set, hvgui can't reach a real Hyper-V. Tests and the smoke test set it."""
 _SILENT_MINUTES = 3
+_SETUP_SECONDS = 20
+_STARTED_SCRIPTS = ("collector/*.ps1", "self_test/*.ps1")
+"""The shipped files that PowerShell runs where they are. hvgui only copies the text of the others."""
 _FILE_NAME = "inventory.json"
 _PART = re.compile(r"Part (?P<number>\d{1,6}): (?P<kind>cluster|node|configuration)")
 _POLL_SECONDS = 0.1
@@ -96,9 +109,11 @@ _OBSTACLES = (
     _ObstacleInfo(
         ReadingObstacle.SCRIPTS_BLOCKED,
         0,
-        r"about_Execution_Policies|PSSecurityException",
+        r"about_Execution_Policies|PSSecurityException"
+        r"|ParentContainsErrorRecordException\+FullyQualifiedErrorId:UnauthorizedAccess(?!Exception)",
         "Can't read {cluster} because a group policy on this computer blocks PowerShell scripts.",
-        "Run the collector on a computer where scripts are allowed, and open its file here.",
+        f"It may only block downloaded ones. {UNBLOCK_CURE} If that doesn't help, run the collector on a computer "
+        "where scripts are allowed, and open its file here.",
     ),
     _ObstacleInfo(
         ReadingObstacle.CONSTRAINED,
@@ -106,7 +121,7 @@ _OBSTACLES = (
         r"ConstrainedLanguage|DotSourceNotSupported",
         "Can't read {cluster} because application control restricts PowerShell on this computer to constrained "
         "language, as Azure Local does by default.",
-        "Run the collector on a management computer, and open its file here.",
+        COLLECT_ELSEWHERE_CURE,
     ),
     _ObstacleInfo(
         ReadingObstacle.NO_TOOLS,
@@ -122,7 +137,7 @@ _OBSTACLES = (
         "|".join(("ClusterAccessDenied", "PermissionDenied", *map(code_text, codes_with_cause(FailureCause.DENIED)))),
         "Can't read {cluster} because access was denied.",
         f"{CURES[AccessBarrier.DENIED]} For a host without a cluster, you can also run hvgui on that host as a member "
-        "of Hyper-V Administrators.",
+        f"of Hyper-V Administrators. {WORKGROUP_CURE}",
     ),
     _ObstacleInfo(
         ReadingObstacle.NOT_FOUND,
@@ -150,6 +165,13 @@ _OBSTACLES = (
 )
 _BARRIERS = {ReadingObstacle.DENIED: AccessBarrier.DENIED, ReadingObstacle.NOT_FOUND: AccessBarrier.NO_RPC}
 """The obstacles whose remedy depends on what is read."""
+_OBSTACLE_OF_PART = {
+    SetupPart.POLICY: ReadingObstacle.SCRIPTS_BLOCKED,
+    SetupPart.DOWNLOAD_MARK: ReadingObstacle.SCRIPTS_BLOCKED,
+    SetupPart.LANGUAGE: ReadingObstacle.CONSTRAINED,
+    SetupPart.ELEVATION: ReadingObstacle.NO_HYPER_V_RIGHTS,
+    SetupPart.CLUSTER_TOOLS: ReadingObstacle.NO_TOOLS,
+}
 
 
 class CollectorOptions(msgspec.Struct, frozen=True):
@@ -246,7 +268,7 @@ def collect(cluster: str, path: Path, told: OnCollectorStep, options: CollectorO
             if target_named(name) is ReadTarget.THIS_COMPUTER:
                 remedy = "Check whether security software on this computer ends PowerShell."
             unexplained = f"without writing an inventory. {remedy}"
-            raise script_error(name, code, output, unexplained)
+            raise with_all_obstacles(name, script_error(name, code, output, unexplained))
         try:
             # A moved file would keep the rights of the temporary folder. After elevation, those shut out the user.
             write_files_atomically({path: written.read_bytes()})
@@ -268,6 +290,44 @@ def powershell_command(cluster: str, options: CollectorOptions = USUAL_OPTIONS) 
             ReadingObstacle.NO_POWERSHELL,
         )
     return [program, "-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass"]
+
+
+def read_setup() -> PowerShellSetup | None:
+    """Ask Windows PowerShell how it's set up, with one command that needs no file. None: it doesn't tell."""
+    paths = [str(path) for pattern in _STARTED_SCRIPTS for path in sorted(shipped_folder().glob(pattern))]
+    try:
+        arguments = [*powershell_command("localhost"), "-Command", setup_command(paths)]
+        process = start_process(arguments, subprocess.DEVNULL, subprocess.PIPE, subprocess.DEVNULL)
+    except ScriptError:
+        return None
+    with process:
+        try:
+            return parse_setup(console_text(process.communicate(timeout=_SETUP_SECONDS)[0]))
+        except subprocess.TimeoutExpired:
+            return None
+        finally:
+            end_process(process)
+
+
+def explains(obstacles: Sequence[SetupObstacle], error: ScriptError) -> bool:
+    """Return whether the cause of a script's error is among the obstacles on this computer."""
+    if any(obstacle.blocks_script_files for obstacle in obstacles):
+        return True
+    return error.obstacle is not None and error.obstacle in (_OBSTACLE_OF_PART.get(one.part) for one in obstacles)
+
+
+def with_all_obstacles(cluster: str, error: ScriptError) -> ScriptError:
+    """Return the error of a script that couldn't start, with every obstacle on this computer and its cure."""
+    if error.obstacle not in (None, *_OBSTACLE_OF_PART.values()) or (setup := read_setup()) is None:
+        return error
+    obstacles = list(setup.find_obstacles(target_named(cluster)))
+    if explains(obstacles, error):
+        count = "an obstacle" if len(obstacles) == 1 else f"{len(obstacles)} obstacles"
+        message = f"Can't read {cluster} because of {count} on this computer. {describe_obstacles(obstacles)}"
+        return ScriptError(message, error.obstacle or _OBSTACLE_OF_PART[obstacles[0].part], error.windows_words)
+    if obstacles and error.obstacle is not None:
+        return ScriptError(f"{error} There is more to cure: {describe_obstacles(obstacles)}", error.obstacle)
+    return error
 
 
 def checked_name(cluster: str) -> str:

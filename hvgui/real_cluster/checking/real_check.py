@@ -23,9 +23,12 @@ from hvgui.exchange.inventory.collector import (
     ScriptError,
     checked_name,
     collect,
+    explains,
     powershell_command,
+    read_setup,
 )
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.powershell_setup import PowerShellSetup, SetupObstacle
 from hvgui.real_cluster.checking.collector_checks import (
     CONFIGURATION,
     NAMELESS,
@@ -69,6 +72,8 @@ def check_connection(
 ) -> ConnectionReport:
     """Send each query once. Raises InventoryError for an invalid name. Tests replace the scripts and the clock."""
     cluster = checked_name(cluster)
+    on_progress("Checking PowerShell on this computer", 0.0)
+    setup = read_setup()
     try:
         start_script = start_script or partial(ScriptProcess, powershell_command(cluster))
         with closing(SingleRound(cluster, start_script, clock_seconds)) as queries:
@@ -78,10 +83,8 @@ def check_connection(
                 queries.ask(product([cluster], (Part.DOMAIN, Part.STORAGE)), on_progress)
             queries.ask(product(queries.nodes, _NODE_PARTS), on_progress)
     except ScriptError as error:
-        target = target_named(cluster)
-        failure = script_failure(cluster, "PowerShell", error, NAMELESS[target], target)
-        return ConnectionReport(cluster, (replace(failure, stops_following=True),))
-    checks = list(_watch_checks(cluster, queries))
+        return ConnectionReport(cluster, tuple(_start_failures(cluster, error, setup)))
+    checks = [*_setup_checks(cluster, setup, queries.host or target_named(cluster)), *_watch_checks(cluster, queries)]
     began_seconds = clock_seconds()
     try:
         inventory = collector(cluster, partial(_report_step, on_progress))
@@ -91,6 +94,30 @@ def check_connection(
             _collector_failure(cluster, error, queries.host or target_named(cluster), has_answered=bool(queries.nodes))
         )
     return ConnectionReport(cluster, tuple(checks))
+
+
+def _start_failures(cluster: str, error: ScriptError, setup: PowerShellSetup | None) -> Iterator[ConnectionCheck]:
+    target = target_named(cluster)
+    obstacles = [] if setup is None else list(setup.find_obstacles(target))
+    for obstacle in obstacles:
+        yield replace(_obstacle_check(cluster, obstacle), stops_following=not obstacle.is_missing_module)
+    if not explains(obstacles, error) or error.obstacle is ReadingObstacle.NO_TOOLS:
+        failure = script_failure(cluster, "PowerShell", error, NAMELESS[target], target)
+        yield replace(failure, stops_following=True)
+
+
+def _setup_checks(cluster: str, setup: PowerShellSetup | None, target: ReadTarget) -> Iterator[ConnectionCheck]:
+    """The script has run, so no policy is in its way. Whether the account's rights are enough, its queries show."""
+    if setup is None:
+        return
+    yield ConnectionCheck(cluster, "PowerShell", True, setup.summary)
+    for obstacle in setup.find_obstacles(target):
+        if obstacle.is_missing_module:
+            yield _obstacle_check(cluster, obstacle)
+
+
+def _obstacle_check(cluster: str, obstacle: SetupObstacle) -> ConnectionCheck:
+    return ConnectionCheck(cluster, obstacle.part.value, False, obstacle.cause, remedy=obstacle.cure)
 
 
 def _report_step(on_progress: OnProgress, step: CollectorStep) -> None:

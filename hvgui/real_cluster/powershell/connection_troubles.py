@@ -7,11 +7,12 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget, cure_of
+from hvgui.cluster.rules.knowledge.access_barriers import WORKGROUP_CURE, ReadTarget, cure_of
 from hvgui.cluster.values.error_rows import FailureCause
 from hvgui.exchange.inventory.access_errors import account_sentence, barrier_sentences, target_named
 from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.powershell_setup import RIGHTS_CURE
 from hvgui.exchange.recording.source import AccessRefusal, ConnectionTrouble, TroubleKind
 from hvgui.real_cluster.powershell.protocol import BadLine, QueryFailure
 from hvgui.real_cluster.powershell.query_failures import (
@@ -56,7 +57,6 @@ _CONNECTING_REMEDIES = {
     FailureCause.OTHER: "Check that the Cluster service is running, or enter the name of another node.",
 }
 _ON_THE_HOST = "For a host without a cluster, you can also run hvgui there as a member of Hyper-V Administrators."
-_RIGHTS_HERE = "Run hvgui as administrator, or add your account to the group Hyper-V Administrators and sign in again."
 _NO_RETRY = "hvgui doesn't try again until you ask, because failed sign-ins can lock the account."
 _NO_RETRY_HERE = "hvgui doesn't try again until you ask."
 
@@ -91,13 +91,13 @@ def connecting_trouble(cluster: str, failure: QueryFailure, target: ReadTarget) 
         # Most first clicks on This computer end here, and their user has entered no name.
         cluster = "this computer"
         why = "your account has no rights to Hyper-V"
-        remedy = _RIGHTS_HERE
+        remedy = RIGHTS_CURE
     sentences = [f"Can't read {cluster} because {why}."]
     if kind is TroubleKind.DENIED:
         sentences.append(account_sentence())
     sentences.append(remedy)
     if target is ReadTarget.CLUSTER and cause is FailureCause.DENIED:
-        sentences.append(_ON_THE_HOST)
+        sentences += (_ON_THE_HOST, WORKGROUP_CURE)
     if target is ReadTarget.CLUSTER and cause in (FailureCause.NOT_TRUSTED, FailureCause.NO_CONNECTION):
         sentences.append("Importing the cluster also works without it, but reads less.")
     return _with_reason(ConnectionTrouble(kind, " ".join(filter(None, sentences))), failure)

@@ -23,6 +23,7 @@ from hvgui.exchange.inventory.collector import (
     console_text,
     powershell_command,
     script_error,
+    with_all_obstacles,
 )
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.live_readings import LightReading, LogReading
@@ -333,6 +334,8 @@ class PowerShellSource:
         output = console_text(self._script_output or b"")
         unexplained = "without an answer. Check whether security software on this computer ends PowerShell."
         error = script_error(self._origin.cluster, code, output, unexplained)
+        if self._script_output is not None and not self._has_full_reading:
+            error = with_all_obstacles(self._origin.cluster, error)
         return troubles.trouble_of(error, TroubleKind.POWERSHELL_ENDED, self._standalone.target)
 
     def _on_line(self, line: Answer | BadLine) -> None:

@@ -7,7 +7,7 @@ likely. An outage or a refusal is enough to explain it, so the guess is then dro
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -31,12 +31,15 @@ from hvgui.exchange.recording.step_records import (
     StepEnd,
 )
 from hvgui.exchange.runbook.import_guards import EXPORT_LOSS
+from hvgui.requests.core.problems import Problem
 
 UNEXPLAINED_CAUSES = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT, StepCause.VM_FAILED)
 """The ends whose reason has to be looked for. A step that wasn't sent has just been checked, by its own guards."""
 _MAX_PROBLEMS = 3
 ENDANGERS_DATA = frozenset({"checkpoint-failed", "chain-broken"})
 """With these findings, a move, a restart or a merge can lose data. Their advice replaces every other."""
+_DOUBTS_ABOUT_PATHS = frozenset({"no-such-drive", "disks-elsewhere"})
+"""The warnings that the host may not find a file. Those of findings come back when the checks are repeated."""
 _CMDLET_ERROR_ID = re.compile(r"(?:HRESULT )?[\w.-]+,[\w.-]+", re.ASCII)
 _MESSAGE_IDS = re.compile(r"\(MessageId ([\d ]+)\)", re.ASCII)
 """The import's script adds this to the findings of Compare-VM."""
@@ -82,6 +85,7 @@ class FailureExplanation:
 
     def __init__(self, sent: SentStep, end: StepEnd, answer: StepAnswer | None, check: FailureChecked | None) -> None:
         self._end = end
+        self._path_warnings = sent.path_warnings
         self._check = check or FailureChecked(end.time_ms, end.id, RecheckState.SKIPPED)
         # The ID of an error that the script has thrown by itself is only its message.
         self._error_id = answer.error_id if answer and _CMDLET_ERROR_ID.fullmatch(answer.error_id) else ""
@@ -133,6 +137,7 @@ class FailureExplanation:
             if row is not None and row.is_confirmed_by(problem.codes):
                 yield describe_cause(row, is_confirmed=True)
                 row = None
+        yield from (f"The confirmation had warned: {warning}" for warning in self._path_warnings)
         if row is not None:
             yield describe_cause(row)
 
@@ -164,7 +169,12 @@ class FailureExplanation:
         if not self.problems:
             yield _WITHOUT_PROBLEMS[self._check.state]
         if self.row is None and not self._is_explained and self._end.cause in UNEXPLAINED_CAUSES:
-            yield "Whether that was the cause is unknown." if self.problems else UNKNOWN_CAUSE
+            yield "Whether that was the cause is unknown." if self.problems or self._path_warnings else UNKNOWN_CAUSE
+
+
+def list_path_warnings(problems: Iterable[Problem]) -> tuple[str, ...]:
+    """Return the warnings of a confirmation that its step's failure repeats."""
+    return tuple(str(problem) for problem in problems if problem.code in _DOUBTS_ABOUT_PATHS)
 
 
 def _endangers_data(problem: FoundProblem) -> bool:

@@ -38,6 +38,7 @@ from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
 from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
 from hvgui.real_cluster.steps.busy_storage import describe_busy_storage
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, recall_failures, steps_in_the_way
+from hvgui.real_cluster.steps.explanation import list_path_warnings
 from hvgui.real_cluster.steps.failure_checker import FailureChecker
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
@@ -576,6 +577,7 @@ class ChangeGate:
             keeps_failure=True,
             range_seconds=proposal.step.forecast.range_seconds,
             had_heartbeat=interrupts_vm and self._journal.presence(last).expects_heartbeat(proposal.goal.vm),
+            path_warnings=list_path_warnings(() if proposal.forecast is None else proposal.forecast.problems),
         )
 
 

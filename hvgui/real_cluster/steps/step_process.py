@@ -18,9 +18,11 @@ from typing import IO
 
 import msgspec
 
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget
 from hvgui.cluster.values.windows_errors import normalize_code
-from hvgui.exchange.inventory.collector import console_text, start_process
+from hvgui.exchange.inventory.collector import console_text, read_setup, start_process
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.powershell_setup import describe_obstacles
 from hvgui.exchange.recording.step_records import ScriptEnd
 from hvgui.exchange.runbook.script import MARK
 
@@ -162,7 +164,10 @@ class StepProcesses:
         except OSError:
             output = ""
         self._remove(folder)
-        on_result(script_result(output, None if process is None else process.returncode))
+        result = script_result(output, None if process is None else process.returncode)
+        if result.end is ScriptEnd.REFUSED and not _STAGE_LINE.search(output):
+            result = _with_obstacles(result)
+        on_result(result)
 
     def _remove(self, folder: Path) -> None:
         """Windows can't delete an open file, and the output may stay open for a moment after its process has ended."""
@@ -170,6 +175,15 @@ class StepProcesses:
             shutil.rmtree(folder, ignore_errors=True)
             if not folder.exists() or self._is_closed.wait(_POLL_SECONDS):
                 return
+
+
+def _with_obstacles(unstarted: ScriptResult) -> ScriptResult:
+    """Add what on this computer keeps a step's script from starting. hvgui writes that file, so it has no mark."""
+    setup = read_setup()
+    if setup is None:
+        return unstarted
+    obstacles = list(msgspec.structs.replace(setup, is_marked=False).find_obstacles(ReadTarget.HOST))
+    return msgspec.structs.replace(unstarted, error=f"{unstarted.error} {describe_obstacles(obstacles)}".rstrip())
 
 
 def _folder_of(step_id: str) -> Path:

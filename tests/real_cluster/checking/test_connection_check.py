@@ -10,6 +10,8 @@ import pytest
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
+from hvgui.exchange.inventory.powershell_setup import PowerShellSetup
+from hvgui.real_cluster.checking import real_check
 from hvgui.real_cluster.powershell.protocol import Part, QueryFailure
 from hvgui.real_cluster.powershell.query_failures import remedy_for
 from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
@@ -130,6 +132,24 @@ def test_script_that_ends_names_its_cause(cluster: CheckedCluster) -> None:
     cluster.garble = lambda *_: 7
     (failed,) = cluster.check().checks
     assert "constrained language" in failed.result
+
+
+def test_each_obstacle_of_a_script_that_cannot_start_has_a_row(cluster: CheckedCluster, monkeypatch) -> None:
+    setup = PowerShellSetup("RemoteSigned", True, "ConstrainedLanguage", modules=frozenset({"Hyper-V"}))
+    monkeypatch.setattr(real_check, "read_setup", lambda: setup)
+    cluster.garble = lambda *_: 1
+    report = cluster.check()
+    assert [check.name for check in report.checks] == ["Download mark", "Language mode", "Module FailoverClusters"]
+    assert not report.can_follow and all(check.remedy for check in report.anonymized().checks)
+
+
+@pytest.mark.parametrize("modules", [{"FailoverClusters", "Hyper-V"}, {"FailoverClusters"}])
+def test_setup_comes_first_and_only_fails_for_a_module_if_the_script_has_run(cluster, monkeypatch, modules) -> None:
+    setup = PowerShellSetup("Unrestricted", is_marked=True, modules=frozenset(modules))
+    monkeypatch.setattr(real_check, "read_setup", lambda: setup)
+    report = cluster.check()
+    assert "Unrestricted" in report.checks[0].result and report.can_follow
+    assert [check.name for check in report.failed] == ["Module Hyper-V"] * ("Hyper-V" not in modules)
 
 
 @pytest.mark.parametrize(

@@ -50,7 +50,9 @@ def assert_true(cluster: ScriptedCluster, reading: LightReading) -> None:
     truth = cluster.wmi.truth
     assert (reading.nodes, len(reading.vms)) == (truth.nodes, len(truth.vms))
     # Addresses are only read once a minute.
-    assert {replace(vm, addresses=None) for vm in reading.vms} == {replace(vm, addresses=None) for vm in truth.vms}
+    # The simulation shows a boot as Starting, with an uptime. A real VM is Running by then.
+    true_vms = (replace(vm, started_ms=None) if vm.state is VmState.STARTING else vm for vm in truth.vms)
+    assert {replace(vm, addresses=None) for vm in reading.vms} == {replace(vm, addresses=None) for vm in true_vms}
 
 
 def pauses_ms(cluster: ScriptedCluster, computer: str, part: Part) -> list[int]:

@@ -38,6 +38,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.settings import SetDvdDrive
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.real_cluster.carried_cluster import KINDS, CarriedCluster
 from tests.real_cluster.steps.test_gate import Held
@@ -53,6 +54,18 @@ def failed_step(kind, error, error_id="", found=()):
         StepAnswer(1, "1", ScriptEnd.ERROR, error, error_id=error_id),
         check=FailureChecked(3, "1", RecheckState.COMPLETE, problems),
     )
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("end", [ScriptEnd.ERROR, ScriptEnd.REFUSED])
+def test_an_accepted_warning_on_a_path_is_repeated_when_the_step_fails(tmp_path, monkeypatch, end):
+    monkeypatch.setattr("hvgui.requests.vms.settings.lacks_drive_letter", lambda *_: True)
+    carried = CarriedCluster(tmp_path / "steps.hvrec")
+    with contextlib.closing(carried.session):
+        monkeypatch.setattr(carried.gate._sender, "send", lambda *sent: sent[2](ScriptResult(end, "(0x80070003)")))
+        carried.gate.allow(carried.session.name)
+        carried.send(carried.prepare(SetDvdDrive(1, "S:\\setup.iso")))
+        assert carried.settle().result.count("The confirmation had warned: No drive S:") == 1
 
 
 @pytest.mark.parametrize(

@@ -3,13 +3,18 @@
 import contextlib
 import queue
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
+import uuid
 
 import pytest
 
+from hvgui.exchange.inventory.powershell_setup import PowerShellSetup
 from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult, StepProcesses, script_result
+from hvgui.shipped import shipped_file
+from tests.harness.powershell.program import COMMAND, POWERSHELL, WHY_NOT
 
 SENDING = "hvgui-step sending\r\n"
 RUNS_THE_FILE = [sys.executable, "-I", "-S", "-c", "import sys; exec(open(sys.argv[2], encoding='utf-8-sig').read())"]
@@ -99,3 +104,31 @@ def test_a_script_without_a_trace_is_lost(folders, step_id):
         (folders / name).mkdir()
     assert result_of(lambda processes, put: processes.find(step_id, put)) == ScriptResult(ScriptEnd.LOST)
     assert len(list(folders.iterdir())) == 2
+
+
+def test_a_step_whose_script_cannot_start_names_the_policy(monkeypatch):
+    monkeypatch.setattr("hvgui.real_cluster.steps.step_process.read_setup", lambda: PowerShellSetup("AllSigned", True))
+    results = queue.SimpleQueue()
+    with contextlib.closing(
+        StepProcesses(lambda: [sys.executable, "-S", "-c", "raise SystemExit('Nein.')"])
+    ) as processes:
+        processes.run(uuid.uuid4().hex, "", results.put)
+        result = results.get(timeout=60)
+    assert result.end is ScriptEnd.REFUSED
+    assert "AllSigned" in result.error and "Unblock" not in result.error
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(not POWERSHELL, reason=WHY_NOT)
+def test_the_failed_lines_are_found_in_any_language(tmp_path):
+    frames = (
+        "bei Top, ${PSCommandPath}: Zeile 12",
+        "在 Top2、${PSCommandPath} 中: 第 34 行",
+        "at Top, ${PSCommandPath}",
+    )
+    trace = "`n".join(frames)
+    call = f'Write-Cause @{{ ScriptStackTrace = "{trace}"; FullyQualifiedErrorId = "X" }}; Stop-Step refused X'
+    script = tmp_path / "step7.ps1"
+    script.write_text(shipped_file("runbook/single.ps1").read_text(encoding="utf-8-sig") + call, encoding="utf-8-sig")
+    ended = subprocess.run([*COMMAND, "-File", str(script)], capture_output=True, timeout=300, check=False)
+    assert script_result(ended.stdout.decode(errors="replace"), ended.returncode).failed_lines == (12, 34)

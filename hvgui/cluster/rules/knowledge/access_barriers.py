@@ -18,6 +18,10 @@ class ReadTarget(enum.Enum):
     """The local computer, read without the network and without signing in, whether it's a host or a node."""
 
 
+WORKGROUP_CURE = (
+    "In a workgroup, UAC takes away the rights of a local administrator who connects over the network. Run hvgui on "
+    "the host then, or set its registry value LocalAccountTokenFilterPolicy to 1, which lifts that protection."
+)
 CURES = {
     AccessBarrier.DENIED: (
         "Use an account that is a local administrator on all nodes. To sign in with a second account, start hvgui with "
@@ -39,7 +43,8 @@ _CURES_FOR_HOST = {
     # The group isn't known to cover counters, logs or remote access.
     AccessBarrier.DENIED: (
         "On the host, start hvgui with Run as administrator, because the group Hyper-V Administrators may not be "
-        "enough for that. From another computer, use an account that is a local administrator of the host."
+        "enough for that. From another computer, use an account that is a local administrator of the host. "
+        f"{WORKGROUP_CURE}"
     ),
     AccessBarrier.NO_RPC: (
         "Allow TCP port 135 and the dynamic RPC ports through the host's firewall, or run hvgui on the host."

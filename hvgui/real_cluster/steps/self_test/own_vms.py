@@ -12,7 +12,15 @@ from typing import TypeVar
 
 import msgspec
 
-from hvgui.exchange.inventory.collector import console_text, end_process, powershell_command, start_process
+from hvgui.exchange.inventory.collector import (
+    ScriptError,
+    console_text,
+    end_process,
+    powershell_command,
+    script_error,
+    start_process,
+    with_all_obstacles,
+)
 from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
 from hvgui.real_cluster.steps.self_test.empty_disc import empty_disc
 from hvgui.shipped import shipped_file
@@ -175,7 +183,9 @@ class OwnVms:
         if lines:
             answer = msgspec.json.decode(lines[-1], type=_Answer)
         else:
-            answer = _Answer(error=console_text(errors or output) or "It has ended without an answer.")
+            words = console_text(errors or output) or "It has ended without an answer."
+            unstarted = ScriptError(words, script_error(THIS_COMPUTER, 1, words, "").obstacle)
+            answer = _Answer(error=str(with_all_obstacles(THIS_COMPUTER, unstarted)))
         if answer.error or answer.error_id:
             message = f"PowerShell failed at '{action}': {' '.join(answer.error.split())}"
             raise SelfTestError(f"{action}-failed", message, nameless_error_id(answer.error_id))

@@ -1,0 +1,132 @@
+"""When a script can't start, one command without a file finds every obstacle, in any language of Windows."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+import pytest
+
+from hvgui.cluster.records.gaps import AccessBarrier
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget, cure_of
+from hvgui.exchange.inventory import collector
+from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError, collect, script_error, with_all_obstacles
+from hvgui.exchange.inventory.powershell_setup import PowerShellSetup, SetupPart, parse_setup, setup_command
+from tests.harness.powershell.program import COMMAND, POWERSHELL, WHY_NOT
+
+SECURITY_ERROR = (
+    "\r\n    + CategoryInfo          : Sicherheitsfehler: (:) [], ParentContainsErrorRecord\r\n   Exception"
+    "\r\n    + FullyQualifiedErrorId : UnauthorizedAccess\r\n"
+)
+"""How the error ends if PowerShell refuses the script of -File. Its category is translated, and its lines wrap."""
+WITHOUT_MODULES = frozenset[str]()
+
+
+def list_parts(setup: PowerShellSetup, target: ReadTarget = ReadTarget.CLUSTER) -> list[SetupPart]:
+    return [obstacle.part for obstacle in setup.find_obstacles(target)]
+
+
+@pytest.mark.parametrize(
+    ("policy", "is_marked", "parts"),
+    [
+        ("", True, []),
+        (None, True, []),
+        ("Bypass", True, []),
+        ("RemoteSigned", False, []),
+        ("RemoteSigned", True, [SetupPart.DOWNLOAD_MARK]),
+        ("Unrestricted", True, [SetupPart.DOWNLOAD_MARK]),
+        ("AllSigned", False, [SetupPart.POLICY]),
+        ("Restricted", True, [SetupPart.POLICY, SetupPart.DOWNLOAD_MARK]),
+    ],
+)
+def test_the_download_mark_only_matters_under_a_group_policy(policy, is_marked, parts) -> None:
+    assert list_parts(PowerShellSetup(policy, is_marked)) == parts
+
+
+def test_elevation_only_matters_on_this_computer_and_the_cluster_module_only_for_a_cluster() -> None:
+    setup = PowerShellSetup(is_elevated=False, modules=frozenset({"Hyper-V"}))
+    assert [list_parts(setup, target) for target in ReadTarget] == [
+        [SetupPart.CLUSTER_TOOLS],
+        [],
+        [SetupPart.ELEVATION],
+    ]
+    assert list_parts(PowerShellSetup(is_elevated=False, is_hyper_v_administrator=True), ReadTarget.THIS_COMPUTER) == []
+
+
+@pytest.mark.parametrize(
+    ("machine", "user", "policy"),
+    [("Undefined", "Undefined", ""), ("Undefined", "AllSigned", "AllSigned"), ("Bypass", "Restricted", "Bypass")],
+)
+def test_the_output_is_read_by_its_keys_and_sids(machine, user, policy) -> None:
+    groups = '"BUILTIN\\Hyper-V-Administratoren","Alias","S-1-5-32-578",""\r\n"必需的标签","标签","S-1-16-8192",""'
+    lines = (f"machine {machine}", f"user {user}\r\n{groups}", "module Hyper-V", "language FullLanguage")
+    output = "".join(f"hvgui-setup {line}\r\n" for line in lines)
+    assert parse_setup(output) == PowerShellSetup(policy, False, "FullLanguage", False, True, frozenset({"Hyper-V"}))
+    assert parse_setup(output.replace("S-1-16-8192", "S-1-16-12288")).is_elevated
+    assert parse_setup(output.rpartition("hvgui-setup language")[0]) is None
+
+
+@pytest.mark.parametrize("words", ["AuthorizationManager check failed.", "Die Datei a.ps1 ist nicht digital signiert."])
+def test_a_refused_script_names_unblock_even_if_the_setup_is_unknown(words: str) -> None:
+    error = script_error("localhost", 1, words + SECURITY_ERROR, "")
+    assert error.obstacle is ReadingObstacle.SCRIPTS_BLOCKED and "Unblock" in str(error)
+
+
+@pytest.mark.parametrize(
+    ("obstacle", "setup", "keeps_message", "added_words"),
+    [
+        (
+            None,
+            PowerShellSetup("Unrestricted", True, modules=WITHOUT_MODULES),
+            False,
+            ("3 obstacles", "Unblock", "RSAT"),
+        ),
+        (None, PowerShellSetup(modules=WITHOUT_MODULES), True, ()),
+        (ReadingObstacle.DENIED, PowerShellSetup(modules=WITHOUT_MODULES), True, ()),
+        (ReadingObstacle.NO_TOOLS, PowerShellSetup(modules=frozenset({"FailoverClusters"})), True, ("Hyper-V",)),
+        (ReadingObstacle.SCRIPTS_BLOCKED, None, True, ()),
+    ],
+)
+def test_an_error_is_only_replaced_by_obstacles_that_explain_it(
+    monkeypatch, obstacle, setup, keeps_message, added_words
+):
+    monkeypatch.setattr(collector, "read_setup", lambda: setup)
+    message = str(with_all_obstacles("OFFICE", ScriptError("The first error.", obstacle)))
+    assert message.startswith("The first error.") is keeps_message
+    assert all(word in message for word in added_words) and (message == "The first error.") is (not added_words)
+
+
+def test_collecting_asks_for_the_setup_when_its_script_is_refused(monkeypatch, tmp_path) -> None:
+    answer = "hvgui-setup machine AllSigned\nhvgui-setup language ConstrainedLanguage"
+    program = f"import sys; print({answer!r}) if '-Command' in sys.argv else sys.exit('Nein.')"
+    monkeypatch.setattr(collector, "powershell_command", lambda *_: [sys.executable, "-S", "-c", program])
+    with pytest.raises(ScriptError, match=r"4 obstacles.*AllSigned.*constrained.*FailoverClusters.*Hyper-V") as raised:
+        collect("OFFICE", tmp_path / "our.json", lambda _: None)
+    assert raised.value.obstacle is ReadingObstacle.SCRIPTS_BLOCKED
+
+
+def test_a_host_that_denies_its_administrator_is_told_of_the_filter_in_a_workgroup() -> None:
+    assert "UAC" in cure_of(AccessBarrier.DENIED, ReadTarget.HOST)
+    assert "UAC" in str(script_error("HV1", 5, "", ""))
+    assert "UAC" not in str(script_error("localhost", 5, "", ""))
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(not POWERSHELL, reason=WHY_NOT)
+def test_the_command_runs_in_constrained_language_and_keeps_a_path_as_text() -> None:
+    path = "C:\\O'Neil\u2019s $(exit 3); [1]\\a.ps1"
+    command = setup_command([path])
+    mocks = (
+        "function Get-ExecutionPolicy($Scope) { if ($Scope -eq 'UserPolicy') { 'RemoteSigned' } else { 'Undefined' } }",
+        f"function Get-Content($LiteralPath, $Stream) {{ if ($LiteralPath.Length -eq {len(path)}) {{ 'ZoneId=3' }} }}",
+        "function Get-Module([switch] $ListAvailable, $Name) { @{ Name = $Name[1] } }",
+        "$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'",
+    )
+    text = "; ".join((*mocks, "Invoke-Expression $env:HVGUI_TEST_COMMAND"))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HVGUI_TEST_COMMAND", command)
+        ended = subprocess.run([*COMMAND, "-Command", text], capture_output=True, timeout=300, check=False)
+    setup = parse_setup(ended.stdout.decode(errors="replace"))
+    assert '"' not in command
+    assert (setup.group_policy, setup.is_marked, setup.modules) == ("RemoteSigned", True, {"Hyper-V"})
+    assert setup.language_mode == "ConstrainedLanguage"
