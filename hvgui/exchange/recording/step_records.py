@@ -175,7 +175,7 @@ class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
     had_heartbeat: bool = False
     """Whether the step interrupts a VM that had a heartbeat, so that the VM is only up again when that is back."""
     path_warnings: tuple[str, ...] = ()
-    """What its confirmation has doubted about a path, with the remedies. A failure repeats them."""
+    """What the confirmation has doubted about a path, with the remedies. A failure repeats them."""
 
     @property
     def interrupts_vm(self) -> bool:

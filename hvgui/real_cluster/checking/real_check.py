@@ -72,7 +72,6 @@ def check_connection(
 ) -> ConnectionReport:
     """Send each query once. Raises InventoryError for an invalid name. Tests replace the scripts and the clock."""
     cluster = checked_name(cluster)
-    on_progress("Checking PowerShell on this computer", 0.0)
     setup = read_setup()
     try:
         start_script = start_script or partial(ScriptProcess, powershell_command(cluster))

@@ -28,7 +28,7 @@ _STARTING_KINDS = (RealStepKind.START, RealStepKind.RESUME_VM)
 
 
 class Prospect(enum.Enum):
-    """Whether it's worth waiting for a VM that isn't up."""
+    """Whether a VM that isn't up is worth waiting for."""
 
     COMING_UP = enum.auto()
     MAY_RETURN = enum.auto()

@@ -77,7 +77,7 @@ class StepSequence:
 
     @property
     def is_over(self) -> bool:
-        """Whether its end has been recorded, or needs no record."""
+        """Whether the sequence's end has been recorded, or needs no record."""
         last = self.last_step
         return last.sequence_break is not None or (last.state is RealStepState.DONE and not last.is_sequence_going_on)
 

@@ -103,7 +103,7 @@ class ExecutedStep(msgspec.Struct, frozen=True):
 
     @property
     def awaits_boot(self) -> bool:
-        """Return whether it's the last step of a sequence that only ends when a VM that it has started is up."""
+        """Return whether this step is the last of a sequence that only ends when a VM that it has started is up."""
         place = self.sent.place
         if place is None or place.later_titles or not place.started_vm:
             return False

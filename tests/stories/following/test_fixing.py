@@ -188,6 +188,48 @@ def test_the_second_try_begins_with_the_vm_that_was_left_off_and_can_stop_after_
     assert not followed.controls.sequences.isVisible() and not followed.controls.failures.isVisible()
 
 
+def test_the_band_waits_for_the_last_vm_and_keeps_the_failure_if_it_never_comes_up(admin, qtbot, monkeypatch):
+    followed = admin.followed
+    ask_for_more_processors(admin, qtbot, "WEB01")
+    confirmation = admin.confirmation()
+    assert "WEB01 will be running" in confirmation.answer.text
+    admin.send(confirmation)
+    read = followed.simulated.light_reading
+    monkeypatch.setattr(
+        followed.simulated,
+        "light_reading",
+        lambda: replace(read(), vms=tuple(replace(vm, heartbeat=None) for vm in read().vms)),
+    )
+    (row,) = followed.controls.sequences.rows
+    for _ in range(20):
+        if "heartbeat" not in row.sentences.whole_text():
+            followed.read(20, every=20)
+    assert row.sentences.whole_text().startswith("Step 3 of 3: Start WEB01. hvgui waits until WEB01 is up.")
+    followed.read(900, every=450)
+    (failure,) = followed.controls.failures.rows
+    assert "WEB01 wasn't up within 15 minutes" in failure.sentences.whole_text()
+    assert not followed.controls.sequences.isVisible()
+
+
+def test_a_dialog_does_not_expand_another_disk_that_has_taken_the_place_of_its_own(admin, qtbot):
+    followed = admin.followed
+    dialog = admin.open_dialog(vm_ref(followed.vm("SQL01")), "vm.expand-disk")
+    real = followed.simulated.world.cluster
+    vm = next(vm for vm in real.vms.values() if vm.name == "SQL01")
+    real.put(replace(vm, disks=tuple(replace(disk, path=disk.path.replace(".vhdx", " 2.vhdx")) for disk in vm.disks)))
+    followed.source.read_fully()
+    followed.read(5)
+    admin.press_real(dialog)
+    confirmation = admin.confirmation()
+    assert confirmation.proposal is None and "removed or moved meanwhile" in confirmation.answer.text
+    confirmation.reject()
+    dialog.close()
+    admin.press_real(admin.open_dialog(vm_ref(followed.vm("SQL01")), "vm.expand-disk"))
+    confirmation = admin.confirmation()
+    assert confirmation.proposal is not None
+    confirmation.reject()
+
+
 def test_a_slow_reading_of_the_settings_can_be_skipped_after_ten_seconds(admin, qtbot, monkeypatch):
     followed = admin.followed
     monkeypatch.setattr(followed.source, "read_fully", lambda **_: None)
