@@ -61,7 +61,9 @@ class SelectedVms:
     def find_overlaps(self, requests: Sequence[Request]) -> Iterator[tuple[AbsentVm, str]]:
         """Yield each VM that isn't up, with the names of those that the steps would shut down without it."""
         restarted = restarted_vms(requests)
-        for absent in self._presence.find_absent(self.by_guid) if restarted else ():
+        if not restarted:
+            return
+        for absent in self._presence.find_absent(self.by_guid):
             vm = self.by_guid[absent.id].id if absent.id in self.by_guid else VmId(-1)
             # Once the steps have started it, they wait for it.
             earlier = requests[: requests.index(StartVm(vm))] if StartVm(vm) in requests else requests
