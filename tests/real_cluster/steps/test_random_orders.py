@@ -317,6 +317,8 @@ class Play:
                     if step.sent.goal.vm == left[0].guid.lower():
                         self.carried.gate.dismiss_failure(step.sent.id)
             case "select fewer":
+                # A VM that somebody else has turned off is nothing to hvgui once it's no longer selected.
+                self.meant_to_run -= self.struck_vms & {left[0].guid}
                 return [change for change in changes if change.vm != left[0].id]
         return changes
 
