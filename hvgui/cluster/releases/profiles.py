@@ -410,7 +410,8 @@ _2022 = replace(
 )
 _2025 = replace(_2022, logical_processors=2048, vcpus_per_vm=2048)
 _SP1 = replace(_R2, desktop_vcpus_per_logical_processor=12)
-_SP1_FEATURES = Features(dynamic_memory=True)
+_SP1_FEATURES = Features(dynamic_memory=True, makes_room=True)
+"""Ben Armstrong describes how this release takes memory for a start (Virtual PC Guy's blog, 5 August 2010)."""
 _2012_R2_FEATURES = Features(
     dynamic_memory=True,
     minimum_memory=True,

@@ -25,7 +25,7 @@ class ReleasedMemory:
 
     @property
     def needs_every_second(self) -> bool:
-        """Return whether memory has to be watched while the cluster is busy. From 2012 on, a start just takes it."""
+        """Return whether memory has to be watched while the cluster is busy. Usually, a start just takes it."""
         features = self._world.cluster.profile.features
         return features.dynamic_memory and not features.makes_room and bool(self._world.failed_vms)
 

@@ -152,7 +152,7 @@ def _volumes(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume, ...]:
 
 
 def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
-    """Check that there is enough memory. From 2012 on, VMs with dynamic memory may release some."""
+    """Check that there is enough memory. VMs with dynamic memory may release some."""
     if doubt := saved_memory_doubt(cluster, vm):
         return (doubt,)
     free = cluster.free_bytes_on(node.id)
@@ -168,7 +168,7 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[
         text = f"{text}. Virtual machines with Dynamic Memory will release memory first, which {takes}."
         return (warning("gives-way", text),)
     if reclaimable and not cluster.profile.features.makes_room:
-        text = f"{text} (on {cluster.profile.product}, other virtual machines can't release memory for it)"
+        text = f"{text} (in this lab, other virtual machines can't release memory for it)"
     elif reclaimable:
         text = f"{text} (its virtual machines could release {format_bytes(reclaimable)})"
     remedy = _memory_remedy(cluster)

@@ -224,7 +224,7 @@ class RoomMaking(ABC):
 def gains_from_released_memory(cluster: Cluster, waiting: Iterable[VmId]) -> bool:
     """Return whether one of the waiting VMs may yet start if guests release Dynamic Memory of their own accord.
 
-    From 2012 on, a start takes that memory at once. But preemption only counts memory that is free.
+    Where the platform makes room, a start takes that memory at once. But preemption only counts memory that is free.
     """
     if not cluster.profile.features.makes_room:
         return True

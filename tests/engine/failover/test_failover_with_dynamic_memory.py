@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from hvgui import Lab
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -21,7 +24,7 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.chaos_labs import settle, violations
 from tests.harness.engine.failover_labs import PATIENT
-from tests.harness.engine.memory_labs import SP1, MemoryLab, assigned_mib, dynamic_guest, fits, memory_record
+from tests.harness.engine.memory_labs import MAKES_NO_ROOM, MemoryLab, assigned_mib, dynamic_guest, fits, memory_record
 from tests.harness.long_form import short_or_long
 
 NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
@@ -89,9 +92,9 @@ def test_vm_waits_with_a_reason_when_even_minimums_leave_no_room() -> None:
     assert _state(lab) is VmState.RUNNING, "a lower minimum leaves room, and it starts by itself"
 
 
-def test_2008_r2_does_not_reclaim_memory() -> None:
+def test_platform_that_makes_no_room_does_not_reclaim_memory() -> None:
     lab = _full()
-    lab.world.cluster.profile = SP1
+    lab.world.cluster.profile = MAKES_NO_ROOM
     lab.run(60)
     assert lab.world.cluster.vms[VmId(1)].pending.endswith("NODE1 (less than 2 GB of memory available).")
 
@@ -191,3 +194,19 @@ def test_booted_vm_releases_memory_for_the_next(memory: int) -> None:
     lab.until_quiet()
     lab.run(200)
     assert [_state(lab, number) for number in range(3)] == [VmState.RUNNING] * 3
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("makes_room", "offline_count"), [("", 0), ("features = { makes_room = false }", 2)])
+def test_2008_r2_sp1_restarts_all_vms_whose_startup_memory_fits(
+    makes_room: str, offline_count: int, tmp_path: Path
+) -> None:
+    """Each guest grows from 4 GB to 12.6 GB, so a node of 128 GB only has room for 6 more unless they shrink."""
+    memory = 'memory = { startup = "4 GB", maximum = "16 GB", dynamic = true, buffer_percent = 5 }'
+    nodes = [f'[[node]]\nname = "N{number}"\nmemory = "128 GB"' for number in range(2)]
+    vms = [f'[[vm]]\nname = "DB{n}"\nnode = "N{n % 2}"\nload = {{ memory = 3 }}\n{memory}' for n in range(16)]
+    file = tmp_path / "grown.toml"
+    file.write_text("\n".join(('[profile]\nbase = "2008 R2 SP1"', makes_room, *nodes, *vms)), encoding="utf-8")
+    lab = Lab.load(file)
+    lab.run(minutes=10)
+    assert sum(entry.is_lasting for entry in lab.forecast("crash-node", node="N0").harm.vms) == offline_count

@@ -34,6 +34,7 @@ from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, SaveVm, StartVm, Turn
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.engine_world import NODE2
 from tests.harness.engine.memory_labs import (
+    MAKES_NO_ROOM,
     SP1,
     MemoryLab,
     assigned_mib,
@@ -172,7 +173,7 @@ def test_start_waits_until_other_vms_release_memory() -> None:
 
 def test_start_is_refused_with_amounts_when_the_platform_cannot_reclaim_memory() -> None:
     lab = _full()
-    lab.world.cluster.profile = SP1
+    lab.world.cluster.profile = MAKES_NO_ROOM
     outcome = lab.try_to(StartVm(VmId(1)))
     assert not outcome.accepted
     assert "needs 2 GB of memory to start, and NODE1 has 496 MB available" in outcome.problems[0].message

@@ -19,6 +19,8 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.engine.engine_world import Lab
 
 SP1 = PROFILES["2008 R2 SP1"]
+MAKES_NO_ROOM = replace(SP1, features=replace(SP1.features, makes_room=False))
+"""A platform on which a start takes no memory from other guests, as a scenario can have it."""
 TODAY = replace(PROFILES["2019"], transport=Transport.TCP_IP, timings=SP1.timings, failures=SP1.failures)
 """The Dynamic Memory of 2019, with timings that can be calculated by hand."""
 

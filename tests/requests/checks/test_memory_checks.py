@@ -147,7 +147,7 @@ def neighbor_on(node: int) -> VirtualMachine:
     return dynamic_guest(1, startup_mib=20 * 1024, minimum_mib=15 * 1024, maximum_mib=20 * 1024, owner=node)
 
 
-@pytest.mark.parametrize(("release", "room_gib"), [("2008 R2 SP1", 10), ("2019", 15)])
+@pytest.mark.parametrize(("release", "room_gib"), [("2008 R2", 10), ("2008 R2 SP1", 15), ("2019", 15)])
 def test_startup_memory_has_to_fit_another_node_that_is_up(release: str, room_gib: int) -> None:
     cluster = Cluster(replace(memory_record((STATIC_VM, neighbor_on(1)), nodes=3), profile=PROFILES[release]))
     cluster.put(replace(cluster.nodes[2], state=NodeState.DOWN))
@@ -251,7 +251,7 @@ def test_weight_that_powershell_can_set_has_no_warning(tmp_path: Path) -> None:
     [
         ("2019", 15, "gives-way", "will release"),
         ("2019", 16, "memory", "could release 5 GB"),
-        ("2008 R2 SP1", 11, "memory", "can't release"),
+        ("2008 R2 SP1", 11, "gives-way", "will release"),
     ],
 )
 def test_start_counts_what_other_vms_can_release(release: str, size_gib: int, code: str, reason: str) -> None:

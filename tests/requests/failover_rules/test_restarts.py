@@ -24,8 +24,9 @@ from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, 
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.requests.failover_rules.restarts import Restarts, _FailoverOnCopy, restarts_after
 from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, NODE4, change, change_nodes, cluster_of, vm_on
+from tests.harness.engine.memory_labs import MAKES_NO_ROOM
 
-OLD = "2008 R2 SP1"
+OLD: dict[str, Any] = {"release": "2008 R2 SP1", "profile": MAKES_NO_ROOM}
 """It notices a failure after 5 s, and makes no room for VMs."""
 NOTICED = 260.0
 """When 2022 gives up on a node: after 20 s without heartbeats and 240 s of isolation."""
@@ -219,7 +220,7 @@ def test_vm_that_fits_exactly_takes_nothing_from_others() -> None:
 
 def test_vm_restarts_in_the_second_in_which_a_guest_has_released_enough() -> None:
     """The guest releases 128 MB a second from the moment of the failure."""
-    found = course(cluster_of(vm_on(NODE1, 0, 8), dynamic(NODE2, 1, 24, 10), nodes=2, release=OLD))
+    found = course(cluster_of(vm_on(NODE1, 0, 8), dynamic(NODE2, 1, 24, 10), nodes=2, **OLD))
     assert (found.boots, gigabytes(found.cluster, 1)) == ({0: 16 + MOVE}, [10])
 
 
@@ -236,21 +237,21 @@ def test_vm_restarts_in_the_second_in_which_a_guest_has_released_enough() -> Non
 def test_only_a_running_guest_with_a_steady_demand_far_from_its_memory_releases_any(
     guest: VirtualMachine, restarts: bool
 ) -> None:
-    assert bool(after(cluster_of(vm_on(NODE1, 0, 8), guest, nodes=2, release=OLD)).nodes) is restarts
+    assert bool(after(cluster_of(vm_on(NODE1, 0, 8), guest, nodes=2, **OLD)).nodes) is restarts
 
 
 def test_guests_grow_until_they_have_enough_or_the_node_is_full() -> None:
     """In the 5 s until the failure is noticed, a guest gets 1.25 GB."""
     for size, restarts in ((24.75, True), (24.76, False)):
         memory = GuestMemory(MemorySettings(round(size * GIB)))
-        cluster = cluster_of(vm_on(NODE1, memory=memory), dynamic(NODE2, 1, 4, 40), nodes=2, release=OLD)
+        cluster = cluster_of(vm_on(NODE1, memory=memory), dynamic(NODE2, 1, 4, 40), nodes=2, **OLD)
         assert bool(after(cluster).nodes) is restarts
-    cluster = cluster_of(dynamic(NODE2, 1, 4, 40), dynamic(NODE3, 2, 4, 6), release=OLD)
+    cluster = cluster_of(dynamic(NODE2, 1, 4, 40), dynamic(NODE3, 2, 4, 6), **OLD)
     assert gigabytes(course(cluster).cluster, 1, 2) == [30, 6]
 
 
 def test_restarted_vm_releases_memory_once_it_runs() -> None:
-    cluster = cluster_of(dynamic(NODE1, 0, 8, 4), vm_on(NODE1, 1, 4), vm_on(NODE2, 2, 20), nodes=2, release=OLD)
+    cluster = cluster_of(dynamic(NODE1, 0, 8, 4), vm_on(NODE1, 1, 4), vm_on(NODE2, 2, 20), nodes=2, **OLD)
     assert course(cluster).boots == {0: 5 + MOVE, 1: 5 + MOVE + BOOT + 16 + MOVE}
 
 

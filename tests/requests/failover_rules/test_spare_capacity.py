@@ -189,7 +189,8 @@ def test_totals_count_what_dynamic_memory_gives_up() -> None:
 
     # 6 GB are free, and 6 more can be given up. Each VM is also allowed a little overhead.
     assert [answer(size) for size in (11, 12, 13)] == ["yes", "unknown", "no"]
-    assert answer(11, "2008 R2 SP1") == answer(13, **dynamic(12, 13)) == "unknown"
+    assert answer(11, "2008 R2 SP1") == "yes"
+    assert answer(11, "2008 R2") == answer(13, **dynamic(12, 13)) == "unknown"
 
 
 def test_totals_add_up_all_nodes_that_fail() -> None:

@@ -11,6 +11,8 @@ from bisect import bisect_left
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import Link
@@ -117,8 +119,14 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
         return ASSUMED_HOST_RESERVE
     if not cluster.sources.origins:
         return None
-    is_usual = what is Input.MIGRATION_SPEED and PROFILES.get(cluster.profile.name) == cluster.profile
+    is_usual = what is Input.MIGRATION_SPEED and _is_as_released(cluster.profile)
     return ASSUMED_MIGRATION_SPEED if is_usual else ENTERED
+
+
+def _is_as_released(profile: Profile) -> bool:
+    """Return whether nobody has changed a platform. An older lab has the features that its hvgui knew of."""
+    released = PROFILES.get(profile.name)
+    return released is not None and released == replace(profile, features=released.features)
 
 
 def unchanged_vms(cluster: Cluster, what: Input, vms: Container[VmId]) -> Iterator[tuple[Source, list[VmId]]]:
