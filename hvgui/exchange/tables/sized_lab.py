@@ -130,7 +130,8 @@ class _PlannedCluster:
         assumed = self._sizing.is_storage_assumed
         volumes = (replace(volume, is_use_estimated=estimated, is_size_assumed=assumed) for volume in record.volumes)
         gaps = FactGaps(self._gaps(), is_recorded=True, is_by_object=True)
-        return replace(record, volumes=tuple(volumes), gaps=gaps)
+        sans = tuple(replace(san, is_speed_assumed=True) for san in record.sans)
+        return replace(record, volumes=tuple(volumes), sans=sans, gaps=gaps)
 
     def _vm(self, place: int, vm: ListedVm) -> VirtualMachine:
         owner = self._sizing.owners[place]
@@ -256,7 +257,7 @@ class _PlannedCluster:
         if self._sizing.pool is None:
             self._cluster.add_default_storage(max(volume_bytes, contents[row], 64 * GIB) for row in rows)
             speed = format_rate(self._cluster.base.sans[0].bytes_per_second)
-            self._findings.note("storage", f"A SAN with {speed} was assumed. The times of storage jobs depend on it.")
+            self._findings.note("storage", f"A SAN with {speed} was assumed. The times of storage jobs are ranges.")
         else:
             self._add_pool(self._sizing.pool, [contents[row] for row in rows], [files[row] for row in rows])
 

@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.measurements.time_ranges import time_range_of
+from hvgui.cluster.rules.measurements.time_ranges import has_time_ranges, time_range_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
@@ -203,7 +203,7 @@ def outcome_of(asked: SubmittedRequest, cluster: Cluster, ended: Iterable[Task] 
 
 def _range_seconds(submitted: SubmittedRequest, cluster: Cluster, ended: Iterable[Task]) -> tuple[float, float] | None:
     seconds = _duration_seconds(submitted)
-    if seconds is None or not cluster.sources.is_recorded:
+    if seconds is None or not has_time_ranges(cluster):
         return None
     if submitted.task is not None:
         tasks = [submitted.task] if submitted.task.state is TaskState.SUCCEEDED else []

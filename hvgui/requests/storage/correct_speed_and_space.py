@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import FileSystem, NodeDrive, San, StorageJob, StorageRoute, TimedJob, Volume
+from hvgui.cluster.rules.measurements.time_ranges import has_time_ranges
 from hvgui.cluster.rules.storage.node_drives import as_root, drive_title
 from hvgui.cluster.rules.storage.offloading import why_no_odx, why_no_refs
 from hvgui.cluster.values.ids import NodeId, SanId, VolumeId
@@ -232,7 +233,7 @@ class EnterJobTime(JoinedRequest, frozen=True, tag="enter-job-time"):
         if self.volume is not None and self.volume not in cluster.volumes:
             text = f"{volume_name(cluster, self.volume)} wasn't found among the Cluster Shared Volumes."
             return (Problem("no-such-volume", text),)
-        if not cluster.sources.is_recorded:
+        if not has_time_ranges(cluster):
             return (_MADE_UP,)
         if bool(self.source) != (self.job in (StorageJob.CLONE, StorageJob.MOVE)):
             return (

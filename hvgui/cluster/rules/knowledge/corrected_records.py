@@ -110,11 +110,12 @@ def with_copy_speeds(record: ClusterRecord, san_id: SanId, speeds: Sequence[floa
     san = replace(before, copy_speeds=(*before.copy_speeds, *speeds)[-MAX_COPIES:])
     origin = origin_of(record, Input.STORAGE_SPEED, before)
     needed = float(round(_BANDWIDTH_PER_COPY_SPEED * median(speeds_without_odx(san))))
-    is_raised = origin is not None and origin.source.is_guess and not san.is_pool and needed > san.bytes_per_second
+    is_guess = before.is_speed_assumed or (origin is not None and origin.source.is_guess)
+    is_raised = is_guess and not san.is_pool and needed > san.bytes_per_second
     if is_raised:
         san = replace(san, bytes_per_second=needed)
     record = replace(record, sans=tuple(san if other.id == san_id else other for other in record.sans))
-    if not is_raised:
+    if not is_raised or origin is None:
         return record
     estimated = {(Input.STORAGE_SPEED, int(san_id)): Origin(Source.ESTIMATED, "from earlier copies")}
     return replace(record, sources=sources_with(record, estimated))

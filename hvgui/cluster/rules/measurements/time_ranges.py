@@ -116,6 +116,11 @@ class _Part(NamedTuple):
     guess: Guess
 
 
+def has_time_ranges(cluster: Cluster) -> bool:
+    """Return whether a speed of the cluster can be a guess: it's from an inventory, or has the SAN of a table."""
+    return cluster.sources.is_recorded or any(san.is_speed_assumed for san in cluster.sans.values())
+
+
 # Storage
 
 
@@ -133,7 +138,7 @@ def storage_work(
 
     `unread_bytes`: how much larger the file can be, because its size wasn't read.
     """
-    if not cluster.sources.is_recorded or not (size_bytes or unread_bytes):
+    if not has_time_ranges(cluster) or not (size_bytes or unread_bytes):
         return None
     refs_seconds = _seconds_if_unread_refs(cluster, kind, file, size_bytes)
     if offload.is_metadata_only and refs_seconds is None:
@@ -406,7 +411,7 @@ def _is_unread(cluster: Cluster, link: Link) -> bool:
 
 def time_range_of(cluster: Cluster, tasks: Iterable[Task], seconds: float) -> TimeRange | None:
     """Return the range of a job that took `seconds` in the simulation, with these tasks. None: one time will do."""
-    if not cluster.sources.is_recorded:
+    if not has_time_ranges(cluster):
         return None
     ended = [task for task in tasks if task.ended_ns is not None]
     moves = (
