@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Sequence
 
 import msgspec
 from msgspec.structs import replace
@@ -11,7 +12,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.assumed_marker import marked
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import count_of, list_names, plural
 
 SLOW_DISKS = "slow-disks"
 """The code of the sentence."""
@@ -21,6 +22,7 @@ SLOWER_FACTOR = 2.0
 """Storage that is slow anyway only counts as slowed from this multiple of its usual latency. Our own choice."""
 MIN_SLOW_SECONDS = 60.0
 """A shorter time of slow disks isn't worth a warning. Our own choice."""
+MAX_NAMES = 3
 _MAX_MINUTES = 90
 
 
@@ -47,7 +49,7 @@ class SlowDisks(msgspec.Struct, frozen=True):
     """A file in each place that the job reads or writes."""
     vm_count: int = 0
     vm_name: str = ""
-    """One of the VMs that are slow, or wait longer."""
+    """The worst of the VMs that are slow, or wait longer."""
     seconds: float = 0.0
     """For how long the worst of them is slow."""
     range_seconds: tuple[float, float] = (0.0, 0.0)
@@ -55,6 +57,8 @@ class SlowDisks(msgspec.Struct, frozen=True):
     usual_seconds: float = 0.0
     is_assumed: bool = False
     """Whether the usual latency is made up, as in every imported lab."""
+    next_names: tuple[str, ...] = ()
+    """The next worst VMs, so that there are up to `MAX_NAMES` with `vm_name`."""
 
     @property
     def rating(self) -> Rating:
@@ -79,7 +83,7 @@ class SlowDisks(msgspec.Struct, frozen=True):
             return "It may have slowed down other VMs." if is_over else "It may slow down other VMs."
         if self.effect is DiskEffect.UNNOTICED:
             return "Other VMs shouldn't have noticed." if is_over else "Other VMs shouldn't notice."
-        vms = self.vm_name if self.vm_count == 1 else f"{self.vm_count:,} VMs"
+        vms = name_worst((self.vm_name, *self.next_names), self.vm_count)
         verb = "waited" if is_over else plural(self.vm_count, "waits", "wait")
         usual = format_wait(self.usual_seconds)
         wait = f"an estimated {format_wait_range(*self.range_seconds)} per I/O, not {usual}"
@@ -93,6 +97,14 @@ class SlowDisks(msgspec.Struct, frozen=True):
         return marked(f"{vms} {verb} {wait}.", self.is_assumed)
 
 
+def name_worst(names: Sequence[str], count: int) -> str:
+    """Return `A, B and C`, or `A, B and 5 more VMs`. `names`: the worst of `count` VMs, in that order."""
+    if count <= min(len(names), MAX_NAMES):
+        return list_names(names)
+    named = names[: MAX_NAMES - 1]
+    return f"{', '.join(named)} and {count_of(count - len(named), 'more VM')}"
+
+
 def _format_minutes(seconds: float) -> str:
     """The estimate is too rough for seconds."""
     minutes = round(seconds / 60)
@@ -103,18 +115,22 @@ def _format_minutes(seconds: float) -> str:
 
 def format_wait(seconds: float) -> str:
     """Format an estimated latency in round figures: `0.3 ms`, `19 ms`."""
-    return f"{_round_milliseconds(seconds)} ms"
+    return f"{_format_milliseconds(seconds)} ms"
 
 
 def format_wait_range(low_seconds: float, high_seconds: float) -> str:
     """Format the range of an estimated latency: `0.9 to 9 ms`."""
-    if _round_milliseconds(low_seconds) == _round_milliseconds(high_seconds):
+    if _format_milliseconds(low_seconds) == _format_milliseconds(high_seconds):
         return format_wait(high_seconds)
-    return f"{_round_milliseconds(low_seconds)} to {format_wait(high_seconds)}"
+    return f"{_format_milliseconds(low_seconds)} to {format_wait(high_seconds)}"
 
 
-def _round_milliseconds(seconds: float) -> str:
+def round_milliseconds(seconds: float) -> float:
+    """Return a latency in milliseconds, with only the digits that its estimate deserves."""
     milliseconds = 1000 * seconds
     digits = 1 if milliseconds < 10 else 2
-    rounded = float(f"{milliseconds:.{digits}g}")
-    return f"{rounded:,.12g}"
+    return float(f"{milliseconds:.{digits}g}")
+
+
+def _format_milliseconds(seconds: float) -> str:
+    return f"{round_milliseconds(seconds):,.12g}"

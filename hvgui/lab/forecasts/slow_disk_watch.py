@@ -5,14 +5,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 import numpy as np
+from numpy.typing import NDArray
 
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.results.slow_disks import (
     ADVISED_LATENCY_SECONDS,
+    MAX_NAMES,
     MIN_SLOW_SECONDS,
     SLOWER_FACTOR,
     DiskEffect,
     SlowDisks,
+    round_milliseconds,
 )
 from hvgui.cluster.results.storage_load import GuestWaits, read_guest_waits
 from hvgui.cluster.rules.measurements.copy_speeds import san_of
@@ -99,16 +102,30 @@ class SlowDiskWatch:
         if not told.any():
             return None
         cluster = self._world.cluster
+        worst_name, *next_names = (cluster.vms[vm].name for vm in self._worst_first(vms, worst)[:MAX_NAMES])
         return SlowDisks(
             effect,
             files,
             vm_count=len(vms),
-            vm_name=cluster.vms[VmId(int(vms[0]))].name,
+            vm_name=worst_name,
             seconds=float(self._slow_seconds.max()),
             range_seconds=(float(worst.low_seconds[told].min()), float(worst.high_seconds[told].max())),
             usual_seconds=float(worst.usual_seconds[told].mean()),
             is_assumed=is_imported(cluster),
+            next_names=tuple(next_names),
         )
+
+    def _worst_first(self, vms: NDArray[np.int64], waits: GuestWaits) -> list[VmId]:
+        """Return VMs by their longest wait. Of those that wait alike, the one with the most I/O loses most."""
+        longest_seconds = np.zeros(len(self._slow_seconds))
+        np.maximum.at(longest_seconds, waits.vms, waits.high_seconds)
+        records = self._world.cluster.vms
+
+        def badness(vm: VmId) -> tuple[float, float]:
+            # Waits that differ by less than their estimate shows are alike.
+            return round_milliseconds(longest_seconds[vm]), records[vm].load.disk_iops.usual
+
+        return sorted((VmId(int(vm)) for vm in vms), key=badness, reverse=True)
 
     def _list_writing(self) -> Iterator[tuple[VmId, tuple[VirtualDisk, ...]]]:
         """Yield the VM of each of the job's tasks that moves data now, with the files at the ends of its route."""

@@ -58,7 +58,7 @@ def test_wait_is_the_mean_of_the_neighbors_that_were_measured():
     wait = NeighborWait(began_seconds=10)
     wait.add_poll(5, {0: 0.001, 1: 0.003, 9: 1.0}, {0, 1, 2})
     wait.add_poll(15, {0: 0.010, 1: 0.018, 9: 1.0}, {0, 1, 2})
-    assert describe_wait(cluster, wait) == "2 other VMs wait 7 times as long."
+    assert describe_wait(cluster, wait) == f"{cluster.vms[1].name} and {cluster.vms[0].name} wait 7 times as long."
     wait.add_poll(20, {9: 1.0}, {0, 1, 2})
     assert wait.line()[1] == pytest.approx([0.002, 0.014, np.nan], nan_ok=True)
     assert "wasn't measured" in describe_wait(cluster, wait)

@@ -106,16 +106,27 @@ def test_assumed_hardware_neither_warns_nor_clears_other_vms(tmp_path):
 
 
 def test_sentence_fits_a_job_that_is_over_or_was_canceled():
-    slow = SlowDisks(DiskEffect.SLOW, (), 5, "A", 190.0, (0.024, 0.32), 0.004)
+    slow = SlowDisks(DiskEffect.SLOW, (), 5, "A", 190.0, (0.024, 0.32), 0.004, next_names=("B", "C"))
     told = [one.remarks(is_over=True)[0] for one in (slow, slow.ended_after(70), slow.ended_after(20))]
     assert not any(remark.rating.is_trouble for remark in told)
     assert [remark.text for remark in told] == [
-        "5 VMs may have been slow for 3 min.",
-        "5 VMs may have been slow for 1 min.",
-        "5 VMs waited an estimated 24 to 320 ms per I/O, not 4 ms.",
+        "A, B and 3 more VMs may have been slow for 3 min.",
+        "A, B and 3 more VMs may have been slow for 1 min.",
+        "A, B and 3 more VMs waited an estimated 24 to 320 ms per I/O, not 4 ms.",
     ]
 
 
 def test_wait_that_is_rounded_to_the_usual_one_has_no_figures():
-    barely = SlowDisks(DiskEffect.LONGER_WAIT, (), 2, "A", 0.0, (0.0301, 0.0304), 0.03)
-    assert barely.remarks()[0].text == "2 VMs wait slightly longer per I/O."
+    barely = SlowDisks(DiskEffect.LONGER_WAIT, (), 2, "A", 0.0, (0.0301, 0.0304), 0.03, next_names=("B",))
+    assert barely.remarks()[0].text == "A and B wait slightly longer per I/O."
+
+
+@pytest.mark.parametrize("busiest", ["LEFT", "RIGHT"])
+def test_slow_vms_are_named_with_the_worst_first(busiest):
+    guests = (Guest("WRITER", "A", "first"), Guest("LEFT", "B", "first"), Guest("RIGHT", "C", "first"))
+    speeds = ((("san", "FIRST"), 30e6), (("san", "SECOND"), 4e9), *((("link", node), 1180e6) for node in "ABC"))
+    lab = lab_of(Hardware("2022", guests, speeds, guest_iops=10))
+    lab.ask("set-load", vm=busiest, load={"disk_iops": 40})
+    sentence = new_disk(lab, 4 * GIB).brief.sentence
+    assert sentence.startswith(f"{busiest}, ")
+    assert all(name in sentence for name in ("ONE", "LEFT", "RIGHT"))

@@ -46,7 +46,7 @@ def test_new_disk_has_a_percentage_until_another_one_begins_on_its_node(admin):
     admin.send()
     followed.read(30)
     assert _figure_labels(dialog) == ["done", "left"]
-    assert "8 other VMs wait" in dialog.answer.text
+    assert "and 6 more VMs wait" in dialog.answer.text
     (chip,) = running_jobs(followed.panes.cluster_view)
     assert 0.2 < chip.done_share == dialog.form.steps.steps[0].done_share < 0.6
     measured, forecast = dialog.graphs.graph.upper_chart.curves

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from heapq import nlargest
 from statistics import fmean
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Countdown, Figure
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.slow_disks import MAX_NAMES, name_worst
 from hvgui.cluster.results.time_range import format_time_range
 from hvgui.cluster.values.units import format_percent
 from hvgui.exchange.recording.live_readings import FileWork
@@ -63,15 +65,16 @@ def describe_wait(cluster: Cluster, wait: NeighborWait) -> str:
     mean_seconds = fmean(wait.newest.values())
     factor = None if wait.usual_seconds is None else mean_seconds / wait.usual_seconds
     if factor is None:
-        templates = ("{vm} waits {time} for its disks.", "{count} other VMs wait {time} for their disks.")
+        templates = ("{vm} waits {time} for its disks.", "{vm} wait {time} for their disks.")
     elif factor < _NOTICEABLE_FACTOR:
         templates = ("{vm} isn't noticeably slowed.", "{count} other VMs aren't noticeably slowed.")
     else:
-        templates = ("{vm} waits {factor} times as long.", "{count} other VMs wait {factor} times as long.")
+        templates = ("{vm} waits {factor} times as long.", "{vm} wait {factor} times as long.")
+    worst_vms = nlargest(MAX_NAMES, wait.newest, key=wait.newest.__getitem__)
     return counted(
         len(wait.newest),
         *templates,
-        vm=vm_name(cluster, min(wait.newest)),
+        vm=name_worst([vm_name(cluster, vm) for vm in worst_vms], len(wait.newest)),
         time=Quantity.LATENCY.text_of(mean_seconds),
         factor=_format_factor(factor or 0.0),
     )

@@ -199,7 +199,7 @@ SIGHTS = {
     ),
     5: (
         Sight(ExportDialog, ("TEST01 as a set of files", "TEST01.vhd"), _states_one_size),
-        Sight(ImportDialog, ("VMs may be slow for", "on the same SAN"), _warns_of_slow_vms),
+        Sight(ImportDialog, ("may be slow for", "on the same SAN"), _warns_of_slow_vms),
         Sight(ImportDialog, ("it runs beside TEST01",), holds=_has_running_copy),
     ),
     6: (
