@@ -19,10 +19,12 @@ from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, DiskSou
 from hvgui.gui.features.storage.disks.add_disk.job import draft_of
 from hvgui.gui.features.storage.disks.disk_traffic import disk_name, drive_letters
 from hvgui.gui.features.storage.disks.tab import DisksTab
+from hvgui.gui.jobs.graphs.views import foreseen_writing_seconds
 from hvgui.gui.model.objects import disk_ref, vm_ref
 from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.lab.forecasts.preview import DiskMetric
+from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
@@ -392,3 +394,19 @@ def test_job_that_was_started_elsewhere_opens_with_its_disks_and_its_volume(qtbo
     until_verdict(qtbot, dialog, "Adding a disk to SQL failed")
     assert step_states(dialog) == [StepState.STOPPED, StepState.PENDING, StepState.PENDING]
     assert new_space(dialog) == []
+
+
+@pytest.mark.thorough
+def test_formatting_is_marked_between_the_writing_and_the_total_time(qtbot, furnished):
+    dialog = opened(furnished(sample(SAMPLE)))
+    dialog.form.show_request(replace(dialog.job.draft.requests[0], disks=(NewDisk(DiskKind.FIXED, "new", GIB, 0),)))
+    dialog.form["disk size"].value = GIB
+    qtbot.waitUntil(lambda: GIB <= dialog.job.added.writing_bytes < 2 * GIB and dialog.job.forecast.is_current)
+    dialog.redraw()
+    drawing = chart_of(dialog).drawing
+    (band,) = drawing.bands
+    end_seconds = dialog.job.times.start_seconds + dialog.job.forecast.preview.duration_seconds
+    assert (band.label, band.end_seconds) == ("Formatting", pytest.approx(end_seconds))
+    writing_seconds = foreseen_writing_seconds(dialog.job)
+    assert band.start_seconds - dialog.job.times.start_seconds == pytest.approx(writing_seconds, abs=1)
+    assert drawing.start_seconds < band.start_seconds < band.end_seconds < drawing.end_seconds

@@ -333,7 +333,7 @@ class _BandItems:
             self.label.hide()
             return
         self.label.dress(band.label, QColor(colors().muted) if is_step else line_color(band.role), font)
-        self.label.place_in_band(room, left, right, grid, may_leave=not is_step)
+        self.label.place_in_band(room, left, right, grid, may_leave=band.needs_label or not is_step)
 
     def hide(self) -> None:
         """Hide the band."""
@@ -390,6 +390,8 @@ class ShadedBand:
     end_seconds: float
     role: ColorRole
     label: str = ""
+    needs_label: bool = field(default=False, kw_only=True)
+    """Whether the label of a step stands beside it if it doesn't fit, as that of other bands does."""
     strong: bool = True
 
 

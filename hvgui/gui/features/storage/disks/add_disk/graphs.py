@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import DiskKind
@@ -9,18 +11,23 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.storage.offloading import zeroing_offload
 from hvgui.gui.features.storage.disks.add_disk.guest_card import GuestCard
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
+from hvgui.gui.features.storage.disks.add_disk.steps import formatting_span
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
+from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.job_bands import job_bands
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.graphs.load_views import with_space, writing_views
 from hvgui.gui.jobs.graphs.route import JobWords
-from hvgui.gui.jobs.graphs.views import GraphView, range_views, space_views
+from hvgui.gui.jobs.graphs.views import GraphView, Span, range_views, space_views
 from hvgui.gui.jobs.real_writing.views import measured_views
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
+
+_MARGIN_SHARE = 0.03
 
 
 class AddDiskGraphs(QWidget):
@@ -53,8 +60,26 @@ class AddDiskGraphs(QWidget):
         self.guest.setVisible(not views)
         self._why_no_graph.setVisible(not views)
         other_jobs = jobs_of(job.bridge, job.vm.id) if job.written is None else []
-        self.graph.show_views(views, job_bands(other_jobs, job.bridge.time_ns))
+        bands = job_bands(other_jobs, job.bridge.time_ns)
+        if formatting := formatting_span(job):
+            bands += (ShadedBand(*formatting, ColorRole.STEP, tr("Formatting"), needs_label=True),)
+            views = [_with_axis_until(view, formatting[1]) for view in views]
+        self.graph.show_views(views, bands)
         self.graph.show_space(job.place, change, focus=job.vms)
+
+
+def _with_axis_until(view: GraphView, end_seconds: float) -> GraphView:
+    """Return the view with an axis that includes a moment. The usual axis, which has the whole forecast, stays."""
+    own_span = view.span
+    if own_span is None:
+        return view
+
+    def span() -> Span:
+        first_seconds, last_seconds = own_span()
+        margin_seconds = _MARGIN_SHARE * (end_seconds - first_seconds)
+        return first_seconds, max(last_seconds, end_seconds + margin_seconds)
+
+    return replace(view, span=span)
 
 
 def _storage_views(job: AddDiskJob) -> list[GraphView]:
