@@ -6,6 +6,7 @@ from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.results.eviction import Eviction
 from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.cluster.results.time_range import TimeRange, is_long_blackout
 from hvgui.cluster.rules.measurements.time_ranges import copies_stand_in, range_of_task
@@ -64,7 +65,28 @@ def harm_of_move(cluster: Cluster, task: Task) -> VmHarm | None:
         is_part_of_job=True,
         time_range=time_range,
         loses_connections=loses_connections,
+        eviction=eviction_of(cluster, task, time_range),
     )
+
+
+def eviction_of(cluster: Cluster, task: Task, time_range: TimeRange | None = None) -> Eviction | None:
+    """Return what a migration does to its VM as a member of a guest cluster. None: nothing."""
+    vm = cluster.vms.get(task.vm)
+    # A guest that shuts down for a move leaves its cluster in good order.
+    if vm is None or task.result is None or task.kind is TaskKind.MOVE or copies_stand_in(cluster, task):
+        return None
+    is_member = vm.clients.guest_cluster
+    if not is_member and not any(disk.shared for disk in vm.disks):
+        return None
+    limit_seconds = cluster.profile.guest_cluster_timeout_seconds
+    seconds = task.result.blackout_seconds
+    fast_seconds, slow_seconds = (seconds, seconds) if time_range is None else time_range.stretched(seconds)
+    # The simulation adds the moment in which the network finds the VM again.
+    was_simulated = is_member and task.result.connections_lost > 0
+    if slow_seconds <= limit_seconds and not was_simulated:
+        return None
+    is_certain = is_member and (time_range is None or fast_seconds > limit_seconds)
+    return Eviction(vm.name, limit_seconds, is_certain)
 
 
 def blackout_kind(

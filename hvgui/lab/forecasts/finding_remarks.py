@@ -25,17 +25,20 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.route_warnings import BAD_ROUTE, route_warnings
 from hvgui.requests.core.problems import (
     BLIND_SPOT,
+    CHECKPOINT_MEMORY,
     FILLS_VOLUME,
     MAXIMUM_ABOVE_NODE,
     PEAK_ABOVE_MEANS,
     GrowthOfOthers,
     Problem,
     Severity,
+    StopsScript,
     leaves_answer_gray,
 )
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.request_warnings import endangering, warnings_on
 
+_ALWAYS_NOTES = (MAXIMUM_ABOVE_NODE, PEAK_ABOVE_MEANS, CHECKPOINT_MEMORY)
 _NOTES_ON_MANY_MOVES = (
     "saved-by-drain",
     "vms-move",
@@ -149,10 +152,10 @@ def caveats_of_many_moves(problems: Iterable[Problem], *, stops_nodes: bool = Fa
 
 
 def _rating_of(problem: Problem, notes: Collection[str]) -> Rating:
-    if problem.severity is Severity.BLOCKER or problem.cause == FILLS_VOLUME:
+    if problem.severity is Severity.BLOCKER or problem.cause == FILLS_VOLUME or isinstance(problem, StopsScript):
         return Rating.BAD
     if leaves_answer_gray(problem):
         return Rating.UNKNOWN
-    if problem.code in (MAXIMUM_ABOVE_NODE, PEAK_ABOVE_MEANS, *notes) or isinstance(problem, GrowthOfOthers):
+    if problem.code in (*_ALWAYS_NOTES, *notes) or isinstance(problem, GrowthOfOthers):
         return Rating.IN_PROGRESS
     return Rating.WARNING

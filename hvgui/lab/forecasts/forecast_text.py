@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Guess, TaskKind
+from hvgui.cluster.results.eviction import eviction_sentences
 from hvgui.cluster.results.harm_answer import clients_brief
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
@@ -128,6 +129,7 @@ def coming_losses(forecast: Forecast, kind: TaskKind, *, is_counted: bool) -> li
         losses.append(f"{count:,} {plural(count, 'connection', 'connections')} will be lost.")
     elif count:
         losses.append(f"Clients {'will' if is_certain else 'may'} lose their connections.")
+    losses += eviction_sentences((noticed[0].eviction,))
     if forecast.streams_stalled and kind is TaskKind.MOVE:
         losses.append("The video will stop.")
     elif forecast.streams_stalled:

@@ -9,10 +9,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.snapshots import shown
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.results.harm import NO_ROOM_MEANWHILE
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
@@ -47,7 +48,7 @@ from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.vm_feature_warnings import resume_warnings
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2012
-from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
+from hvgui.requests.core.problems import Problem, Severity, StopsScript, blockers, vm_names, warning
 from hvgui.requests.core.request import node_names
 
 _NEW_VM_INSTEAD = "Create a new VM with copies of its disks there."
@@ -211,9 +212,26 @@ def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[P
             f"The real cluster needs {lack.needed} on {lack.name} while it copies {vm.name}, and {lack.free} is free."
         )
         text = lack.with_reserve(text)
-        if not is_by_hand(cluster, incoming.on_real_cluster):
-            text += " The script will stop before it copies."
-        yield warning("no-room-meanwhile", text, "Select another location, or free some space.")
+        remedy = "Select another location, or free some space."
+        if is_by_hand(cluster, incoming.on_real_cluster):
+            yield warning(NO_ROOM_MEANWHILE, text, remedy)  # A person can put the export elsewhere.
+        elif _is_lack_guessed(cluster, incoming, lack.place):
+            yield warning(NO_ROOM_MEANWHILE, f"{text} The script may stop before it copies.", remedy)
+        else:
+            text = f"{text} The script will stop before it copies."
+            yield StopsScript(NO_ROOM_MEANWHILE, text, remedy, Severity.WARNING)
+
+
+def _is_lack_guessed(cluster: Cluster, incoming: IncomingVm, place: StoragePlace) -> bool:
+    """Return whether the real copy may be smaller than the lab's, or its place emptier."""
+    volume = cluster.volumes.get(place.volume) if place.volume is not None else None
+    if volume is not None and source_of(cluster, RecordFact.USED_SPACE, volume) is Source.ESTIMATED:
+        return True
+    original = incoming.original
+    if original is None:
+        return bool(incoming.stand_in_disks)
+    has_guessed_memory = source_of(cluster, Input.VM_MEMORY, original).is_guess
+    return has_guessed_memory or source_of(cluster, RecordFact.FILE_SIZES, original).is_guess
 
 
 def unread_copy_warnings(cluster: Cluster, original: VirtualMachine) -> Iterator[Problem]:

@@ -27,6 +27,7 @@ from hvgui.requests.checks.storage_checks import memory_file_room
 from hvgui.requests.checks.surplus_warnings import surplus_warning
 from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfSpace
 from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.state_remedies import how_to_turn_off
 
 MIN_BYTES = 32 * MIB
 BUFFER_PERCENT = (5, 2000)
@@ -153,9 +154,9 @@ def state_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
         return
     reason = _why_off_is_needed(cluster, vm, settings)
     if reason and vm.state is VmState.SAVED:
-        yield Problem("vm-not-off", reason, f"{_SHUT_DOWN} Saving isn't enough.")
+        yield Problem("vm-not-off", reason, f"{how_to_turn_off(cluster, vm)} Saving isn't enough.")
     elif reason:
-        yield Problem("vm-not-off", reason, _SHUT_DOWN)
+        yield Problem("vm-not-off", reason, how_to_turn_off(cluster, vm))
 
 
 def _why_off_is_needed(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> str:

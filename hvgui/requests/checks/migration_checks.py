@@ -39,7 +39,7 @@ from hvgui.cluster.rules.vms.memory_surplus import (
     room_bytes_on,
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_compared_bytes
@@ -82,6 +82,7 @@ from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, lun_name, vm_names, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
+from hvgui.requests.core.state_remedies import how_to_get_running, how_to_reach_node
 
 _STOPPED_STATES = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
 
@@ -146,8 +147,8 @@ def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None 
         remedy = "Use Move."
     if vm.state in (VmState.STARTING, VmState.RESTORING):
         remedy = "Wait until it runs."
-    if cluster is not None and is_lost_unnoticed(cluster, vm):
-        remedy = WAIT_FOR_ISOLATED_NODE
+    if cluster is not None and (vm.state is VmState.PAUSED_CRITICAL or how_to_reach_node(cluster, vm)):
+        remedy = how_to_get_running(cluster, vm)
     refusal = Problem("not-running", f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}.", remedy)
     if cluster is None:
         return (refusal,)

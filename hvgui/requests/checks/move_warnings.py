@@ -11,9 +11,11 @@ from itertools import islice
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
+from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import IntegrationService, MoveType, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.effects import drain_targets, leaving_vms
 from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -24,7 +26,7 @@ from hvgui.cluster.rules.numa import nodes_too_narrow_for
 from hvgui.cluster.rules.storage.storage_access import Access, volume_access
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.ids import NetworkId, NodeId
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import count_of, plural
 from hvgui.requests.checks.assumptions import assumed_switch_warnings
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.host_rules import is_restarted_by_drains
@@ -37,7 +39,7 @@ from hvgui.requests.checks.space_checks import (
 )
 from hvgui.requests.checks.surplus_warnings import WAITING_SURPLUS, mass_surplus_warnings
 from hvgui.requests.checks.vm_feature_warnings import stop_warnings
-from hvgui.requests.core.problems import Problem, Severity, is_unknown, vm_names, warning
+from hvgui.requests.core.problems import CHECKPOINT_MEMORY, Problem, Severity, is_unknown, vm_names, warning
 from hvgui.requests.core.request import node_name, node_names
 
 _TIME = IntegrationService.TIME
@@ -107,11 +109,29 @@ def migration_problems(
 
 def live_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Yield the warnings that a live migration has on a real cluster."""
+    yield from checkpoint_memory_notes(cluster, (vm,))
     if not cluster.gaps.is_recorded:
         return
     yield from workgroup_problems(cluster, (vm.owner, to))
     yield from route_warnings(cluster, vm, to)
     yield from single_move_problems(cluster, vm, to)
+
+
+def checkpoint_memory_notes(cluster: Cluster, vms: Iterable[VirtualMachine]) -> Iterator[Problem]:
+    """Name the checkpoints with memory, which slow a live migration (KB 4502868). Nobody has published by how much."""
+    counts = {vm.id: _count_checkpoints_with_memory(vm) for vm in vms}
+    owners = [vm for vm, count in counts.items() if count]
+    if not owners:
+        return
+    count = sum(counts.values())
+    checkpoints = count_of(count, in_terms_of(cluster.profile, "snapshot"))
+    who = f"{vm_names(cluster, owners)} {plural(len(owners), 'has', 'have')}"
+    text = f"{who} {checkpoints} with memory, which can make a real live migration slower than this, or time out."
+    yield warning(CHECKPOINT_MEMORY, text, f"Delete {plural(count, 'it', 'them')} first if you can.")
+
+
+def _count_checkpoints_with_memory(vm: VirtualMachine) -> int:
+    return sum(checkpoint.memory_bytes > 0 for checkpoint in shown(vm.snapshots))
 
 
 def _unread_disks_problems(
@@ -134,6 +154,7 @@ def mass_move_problems(
     yield from _lost_network_problems(cluster, vms, targets)
     yield from mass_surplus_warnings(cluster, vms, targets)
     yield from _warnings_of_migrations(cluster, vms, targets)
+    yield from checkpoint_memory_notes(cluster, (vm for vm in vms if vm.snapshots and _is_moved_live(cluster, vm)))
     if not cluster.gaps.is_recorded:
         return
     yield from workgroup_problems(cluster, dict.fromkeys((*sources, *targets)))
@@ -163,7 +184,7 @@ def _warnings_of_migrations(
     # There can be thousands of VMs. Of those with the same storage and owners, the one with most processors stands in.
     examples: dict[object, VirtualMachine] = {}
     for vm in sorted(vms, key=lambda vm: -vm.vcpus):
-        if vm.is_running and not is_saved_by_drains(cluster, vm) and not is_restarted_by_drains(vm):
+        if _is_moved_live(cluster, vm):
             volumes = redirected.intersection(disk.volume for disk in vm.disks)
             sans = frozenset(san.id for san in sans_of(cluster, vm))
             examples.setdefault((sans, volumes, vm.possible_owners), vm)
@@ -173,6 +194,10 @@ def _warnings_of_migrations(
             if problem.severity is Severity.WARNING and problem.code not in told_codes and not is_unknown(problem):
                 told_codes.add(problem.code)
                 yield problem
+
+
+def _is_moved_live(cluster: Cluster, vm: VirtualMachine) -> bool:
+    return vm.is_running and not is_saved_by_drains(cluster, vm) and not is_restarted_by_drains(vm)
 
 
 def stops_of_moves(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[tuple[VirtualMachine, StopAction]]:

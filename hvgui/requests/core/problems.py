@@ -42,13 +42,14 @@ FILLS_VOLUME = "fills-volume"
 BLIND_SPOT = "blind-spot"
 """The cause of a warning that programs rely on, although an answer only counts it as not checked."""
 CAN_FILL = "can-fill"
-"""The cause of a warning that a new checkpoint can fill its place."""
+"""The cause of a warning that a new checkpoint can fill its place, or finds it nearly full."""
 UNSAVED_WORK = "unsaved-work"
 FORCED_SHUTDOWN = "forced-shutdown"
 """The two causes of a warning about lost data that only concerns what a guest hasn't stored."""
 MAXIMUM_ABOVE_NODE = "maximum-above-node"
 PEAK_ABOVE_MEANS = "peak-above-means"
-"""The codes of two warnings that are only information, and color no answer."""
+CHECKPOINT_MEMORY = "checkpoint-memory"
+"""The codes of three warnings that are only information, and color no answer."""
 
 
 class Severity(enum.Enum):
@@ -74,6 +75,10 @@ class Problem(msgspec.Struct, frozen=True):
 
 class GrowthOfOthers(Problem, frozen=True):
     """A place is overcommitted, although the job's own disks fit at their full size. That colors no answer."""
+
+
+class StopsScript(Problem, frozen=True):
+    """The lab carries the request out, but its script will stop on the real cluster. That makes the answer red."""
 
 
 def warning(code: str, message: str, remedy: str = "", *, cause: str = "") -> Problem:

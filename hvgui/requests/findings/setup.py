@@ -12,6 +12,8 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.network.subnets import needed_network, networks_of_switch
+from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.findings.parts import WARNING, key_of, of_node
 from hvgui.requests.health.report import HealthFinding, HealthFix
@@ -61,10 +63,15 @@ def missing_network_findings(cluster: Cluster, effect: Effect) -> Iterator[Healt
         if not missing or not source_of(cluster, Topic.NETWORKS, node).is_known:
             continue
         arriving = (vm for vm in effect.vms if vm.possible_owners is None or node.id in vm.possible_owners)
-        used = {adapter.network for vm in arriving if vm.owner != node.id for adapter in vm.adapters}
-        if names := [network.name for network in missing if network.id in used]:
+        adapters = ((vm, adapter) for vm in arriving if vm.owner != node.id for adapter in vm.adapters)
+        switches = {needed_network(cluster, vm, adapter): switch_name(cluster, adapter) for vm, adapter in adapters}
+        if needed := [network for network in missing if network.id in switches]:
+            names = [network.name for network in needed]
+            switch = switches[needed[0].id]
             title = f"{node.name} isn't connected to {list_names(names)}"
             consequence = "Virtual machines that move there lose their connection."
+            if node.id in networks_of_switch(cluster, switch):
+                consequence = f"Its switch {switch} is in another subnet, so VMs that move there lose their connection."
             advice = "Connect the node, or remove it from the possible owners."
             yield _on_node(node, "cluster.vm-networks connect these nodes", title, consequence, advice)
 

@@ -25,7 +25,7 @@ from hvgui.cluster.rules.storage.file_users import disk_files, vms_by_attached_p
 from hvgui.cluster.rules.storage.new_files import new_folder
 from hvgui.cluster.rules.storage.storage_access import disk_access, others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, writing_in
-from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, no_disks_text, vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import no_disks_text, vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes
@@ -55,6 +55,7 @@ from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.powershell import comment, on_vm, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
 from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.state_remedies import how_to_get_running
 
 _WITH_CREDENTIAL_GUARD = 12
 """The functional level of Windows Server 2025, which turns it on."""
@@ -144,7 +145,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     def _basic_refusals(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not storage_migration_limit(cluster):
             text = f"{cluster.profile.product} can't move the storage of a virtual machine."
-            yield Problem("no-storage-migration", text, "Shut it down, export it, and import it in the new location.")
+            yield Problem("no-storage-migration", text, "Export it while it's off, and import it in the new location.")
             return
         if vm.state not in (VmState.RUNNING, VmState.OFF):
             text = f"Can't move the storage of {vm.name} because it is {vm_state_words(cluster, vm)}."
@@ -304,13 +305,7 @@ def _state_remedy(cluster: Cluster, vm: VirtualMachine) -> str:
         return remedy_for_lack_of_room(cluster, vm)
     if vm.has_unknown_fault:
         return FIND_CAUSE
-    if vm.state is VmState.PAUSED_CRITICAL:
-        return "Restore its storage first."
-    if is_lost_unnoticed(cluster, vm):
-        return WAIT_FOR_ISOLATED_NODE
-    if vm.state is VmState.PAUSED:
-        return "Resume it first."
-    return "Start it first."
+    return how_to_get_running(cluster, vm)
 
 
 def _authentication_note(cluster: Cluster, vm: VirtualMachine) -> str:

@@ -37,6 +37,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name, node_names, vm_name
+from hvgui.requests.core.state_remedies import how_to_turn_off
 
 LEGACY_ADAPTERS = 4
 """The maximum of legacy adapters per VM."""
@@ -94,7 +95,7 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
                 )
         if self.static_mac not in (None, vm.adapters[self.adapter].static_mac) and vm.state not in _STOPPED_STATES:
             text = f"Can't change the MAC address of {vm.name} because it is {vm_state_words(cluster, vm)}."
-            yield Problem("vm-not-off", text, "Shut it down first.")
+            yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
         yield from self._warn_of_lost_clients(cluster, vm)
 
     def _warn_of_lost_clients(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -257,10 +258,7 @@ def _running_vm_problems(cluster: Cluster, vm: VirtualMachine, action: str) -> I
     text = f"Can't {action} {vm.name} because it is {vm_state_words(cluster, vm)}."
     if vm.is_running and changes_adapters_while_running(cluster.profile, replace(vm, generation=2)):
         text = f"Can't {action} {vm.name} while it's running because it's a generation 1 virtual machine."
-    remedy = "Shut it down first."
-    if vm.state is VmState.SAVED:
-        remedy = "Delete its saved state, or start it and shut it down."
-    yield Problem("vm-not-off", text, remedy)
+    yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
 
 
 def connection_problems(cluster: Cluster, vm: VirtualMachine, name: str) -> Iterator[Problem]:

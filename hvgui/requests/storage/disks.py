@@ -63,6 +63,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import vm_name
+from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 from hvgui.requests.storage.add_disk_needs import ADD_DISK_FACTS
 from hvgui.requests.storage.guest_disks import guest_problems
@@ -74,7 +75,7 @@ class HardwareRequest(FreeVmRequest, frozen=True):
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         if vm.state not in (VmState.OFF, VmState.RUNNING):
             text = f"Can't change the hardware of {vm.name} because it is {vm_state_words(cluster, vm)}."
-            return (Problem("wrong-state", text, "Start it or turn it off."),)
+            return (Problem("wrong-state", text, how_to_get_running(cluster, vm)),)
         return self.hardware_problems(cluster, vm)
 
     def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:

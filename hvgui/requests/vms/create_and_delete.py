@@ -454,7 +454,8 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.state not in (VmState.OFF, VmState.SAVED, VmState.CRITICAL):
             text = f"Can't delete {vm.name} because it is {vm_state_words(cluster, vm)}."
-            yield Problem("wrong-state", text, "Shut it down or turn it off first.")
+            remedy = "Shut it down or turn it off first." if vm.is_running else "Turn it off first."
+            yield Problem("wrong-state", text, remedy)
             return
         refusals = self._needed_file_problems(cluster, vm)
         if refusals:

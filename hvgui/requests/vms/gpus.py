@@ -23,6 +23,7 @@ from hvgui.requests.core.needs import VM_STATE, Facts, Needs
 from hvgui.requests.core.powershell import asked, comment, get_role, get_vm, on_host, steps
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name
+from hvgui.requests.core.state_remedies import how_to_turn_off
 
 _FIRST_LEVEL = first_level_of(DeviceKind.ASSIGNED, is_clustered=False)
 
@@ -59,7 +60,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
             yield Problem("name", "A device's name must have 1 to 100 characters.", "Enter another name.")
         if vm.state is not VmState.OFF:
             text = f"Can't change the devices of {vm.name} because it's {vm_state_words(cluster, vm)}."
-            yield Problem("vm-not-off", text, "Shut it down first.")
+            yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
         if is_partition:
             yield from self._partition_problems(cluster, vm)
             yield from self._free_device_problems(cluster, vm)
@@ -131,7 +132,7 @@ class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
             yield Problem("no-devices", f"{vm.name} has no device of its host.")
         elif vm.state is not VmState.OFF:
             text = f"Can't change the devices of {vm.name} because it's {vm_state_words(cluster, vm)}."
-            yield Problem("vm-not-off", text, "Shut it down first.")
+            yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
 
     def statements(self, cluster: Cluster) -> str:
         if capabilities(cluster.profile).functional_level < _FIRST_LEVEL:

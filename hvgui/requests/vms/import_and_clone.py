@@ -47,6 +47,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
+from hvgui.requests.core.state_remedies import how_to_get_running, how_to_turn_off
 from hvgui.requests.vms.import_needs import arrival_needs
 from hvgui.requests.vms.import_script import SYSPREP, import_script, in_export_folder
 
@@ -294,8 +295,11 @@ def _state_problem(cluster: Cluster | None, vm: VirtualMachine, verb: str, may_r
         return None
     text = f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}."
     if is_live:
-        return Problem("wrong-state", text, "Shut it down or save it first, as Hyper-V requires before 2012 R2.")
-    return Problem("wrong-state", text, "Turn it off first.")
+        remedy = "Shut it down or save it first" if vm.is_running else "Save it first"
+        return Problem("wrong-state", text, f"{remedy}, as Hyper-V requires before 2012 R2.")
+    if cluster is None:
+        return Problem("wrong-state", text, "Turn it off first.")
+    return Problem("wrong-state", text, how_to_get_running(cluster, vm) if may_run else how_to_turn_off(cluster, vm))
 
 
 def _arrival_problems(cluster: Cluster, incoming: IncomingVm) -> tuple[Problem, ...]:
@@ -525,7 +529,7 @@ class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):
             yield Problem("nothing-to-do", f"{vm.name} is already {kind}.")
         elif self.is_template and vm.state is not VmState.OFF:
             text = f"Can't convert {vm.name} to a template because it is {vm_state_words(cluster, vm)}."
-            yield Problem("wrong-state", text, "Shut it down first.")
+            yield Problem("wrong-state", text, how_to_turn_off(cluster, vm))
 
     def statements(self, cluster: Cluster) -> str:
         # Only Virtual Machine Manager has templates.
@@ -549,7 +553,7 @@ class Generalise(FreeVmRequest, frozen=True, tag="generalise"):
             yield Problem(
                 "wrong-state",
                 f"Can't generalize {vm.name} because it is {vm_state_words(cluster, vm)}.",
-                "Start it first, because Sysprep runs in the guest.",
+                f"{how_to_get_running(cluster, vm)} Sysprep runs in the guest.",
             )
         elif not vm.guest.integration_components:
             text = f"Can't generalize {vm.name} because integration services aren't installed in its guest."

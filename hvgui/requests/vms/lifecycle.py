@@ -60,6 +60,7 @@ from hvgui.requests.core.needs import ROOM_FOR_VMS, STATES, Facts, Needs
 from hvgui.requests.core.powershell import get_vm, is_2012, on_role, shut_down_guest, truth, vm_by_wmi
 from hvgui.requests.core.problems import UNSAVED_WORK, Problem, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
+from hvgui.requests.core.state_remedies import how_to_get_running
 
 INTERRUPTS_SHUTDOWN = "interrupts-shutdown"
 _TRANSITIONAL_STATES = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
@@ -123,7 +124,7 @@ class VmRequest(JoinedRequest, frozen=True):
         elif is_lost_unnoticed(cluster, vm):
             remedy = WAIT_FOR_ISOLATED_NODE
         elif vm.state in self.from_states:
-            remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
+            remedy = how_to_get_running(cluster, vm)
         return Problem("wrong-state", f"{text} it is {vm_state_words(cluster, vm)}.", remedy)
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:

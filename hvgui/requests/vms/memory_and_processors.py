@@ -62,6 +62,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, no_such_vm, vm_name
+from hvgui.requests.core.state_remedies import how_to_turn_off
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_needs import memory_needs
 
@@ -245,7 +246,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
         fixed = [title for title, changed in changes if changed]
         if fixed:
             text = f"Can't change {' and '.join(fixed)} of {vm.name} because it is {vm_state_words(cluster, vm)}."
-            yield Problem("vm-not-off", text, "Shut it down first.")
+            yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
 
     def _node_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if self.vcpus != vm.vcpus:

@@ -63,6 +63,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
+from hvgui.requests.core.state_remedies import how_to_reach_node, how_to_turn_off
 
 LONGEST_NOTES = 10_000
 
@@ -244,13 +245,13 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.state is VmState.SAVED:
             text = f"Can't change the DVD drive of {vm.name} because it is saved."
-            yield Problem("wrong-state", text, "Start it, or delete its saved state.")
+            yield Problem("wrong-state", text, how_to_reach_node(cluster, vm) or "Start it, or delete its saved state.")
         elif not self.path:
             if vm.dvd is None:
                 yield Problem("nothing-to-do", f"The DVD drive of {vm.name} is already empty.")
         elif vm.generation == 1 and vm.dvd_slots == () and vm.state is not VmState.OFF:
             text = f"Can't insert a disc because {vm.name} has no DVD drive, and can only get one while it's off."
-            yield Problem("vm-not-off", text, "Shut it down first.")
+            yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
         else:
             yield from self._path_problems(cluster, vm)
 
@@ -383,7 +384,7 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
             )
         elif vm.state not in (VmState.OFF, VmState.CRITICAL):
             text = f"Can't change the start order of {vm.name} because it is {vm_state_words(cluster, vm)}."
-            yield Problem("vm-not-off", text, "Shut it down first.")
+            yield Problem("vm-not-off", text, how_to_turn_off(cluster, vm))
         elif self.order[0] is StartDevice.NETWORK:
             yield warning("starts-slower", f"{vm.name} tries to start from the network before it starts from its disk.")
 
@@ -628,7 +629,7 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
 def _turn_off_remedy(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return what to do so that a VM is off. Its saved state is lost if no node runs its version."""
     if vm.state is not VmState.SAVED:
-        return "Shut it down first."
+        return how_to_turn_off(cluster, vm)
     can_start = any(runs_version(release_of(cluster, node), version_of(cluster, vm)) for node in members(cluster))
     if can_start:
         return "Start it, and shut it down."

@@ -42,7 +42,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_nearly_ful
 from hvgui.cluster.rules.vms.automatic_checkpoints import has_made_up_name
 from hvgui.cluster.rules.vms.disk_identity import disks_missing_from, first_file_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes, format_clock, format_compared_bytes
 from hvgui.requests.bases import FreeVmRequest
@@ -95,6 +95,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import CAN_FILL, Problem, warning
 from hvgui.requests.core.request import vm_name
+from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
 
 LONGEST_NAME = 100
@@ -183,9 +184,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         if vm.state not in _CAN_TAKE_STATES:
             snapshot = in_terms_of(cluster.profile, "snapshot")
             text = f"Can't take a {snapshot} of {vm.name} because it is {vm_state_words(cluster, vm)}."
-            remedy = "Start it first." if vm.state is VmState.CRITICAL else "Wait until that has ended."
-            if is_lost_unnoticed(cluster, vm):
-                remedy = WAIT_FOR_ISOLATED_NODE
+            remedy = how_to_get_running(cluster, vm) if vm.state is VmState.CRITICAL else "Wait until that has ended."
             yield Problem("wrong-state", text, remedy)
             return
         limit = cluster.profile.limits.snapshots_per_vm
@@ -391,16 +390,28 @@ def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
         yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm))
 
 
-def can_fill_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Warn if the checkpoint can outgrow the place of the first disk, or if that is nearly full already."""
+def can_fill_warnings(cluster: Cluster, vm: VirtualMachine, *, is_taken: bool = False) -> Iterator[Problem]:
+    """Warn if the checkpoint can outgrow the place of the first disk, or else if that is nearly full already.
+
+    `is_taken`: the checkpoint exists, so its memory is no longer part of the free space.
+    """
     if source_of(cluster, Input.DISK_SIZES, vm).is_guess:
         return
     for place, max_bytes in list(max_checkpoint_bytes(cluster, vm).items())[:1]:
         room_bytes = known_room(cluster, place)
-        if room_bytes is not None and (max_bytes > room_bytes or is_nearly_full(cluster, place)):
-            text = f"The {in_terms_of(cluster.profile, 'snapshot')} can fill {place.name_in(cluster)}."
-            grown, free = format_compared_bytes(max_bytes, room_bytes)
+        if room_bytes is None:
+            return
+        growth_bytes = max_bytes - _new_checkpoint_bytes(cluster, vm)[place] if is_taken else max_bytes
+        checkpoint = in_terms_of(cluster.profile, "snapshot")
+        name = place.name_in(cluster)
+        grown, free = format_compared_bytes(growth_bytes, room_bytes)
+        if growth_bytes > room_bytes:
+            text = f"The {checkpoint} can fill {name}."
             yield warning("little-room", text, f"It can grow to {grown}, and {free} is free.", cause=CAN_FILL)
+        elif is_nearly_full(cluster, place):
+            text = f"{name} is nearly full, with {free} free."
+            remedy = f"The {checkpoint} can take {grown} of that. Free some space, or delete it soon."
+            yield warning("little-room", text, remedy, cause=CAN_FILL)
 
 
 def _scarce_room_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

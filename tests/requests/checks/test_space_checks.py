@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, put_used_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -21,6 +22,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.metrics import migration_progress
 from hvgui.engine.state.world import Recorder
+from hvgui.lab.forecasts.finding_remarks import caveats_of
+from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.volume_choice import FILLS_VOLUME, volume_option
@@ -33,7 +36,14 @@ from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
-from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
+from hvgui.requests.vms.snapshots import (
+    ApplySnapshot,
+    DeleteSnapshot,
+    TakeSnapshot,
+    can_fill_warnings,
+    max_checkpoint_bytes,
+)
+from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.engine.engine_world import without_metrics
 from tests.harness.inventories.measured_inventories import guid
 from tests.harness.inventories.places_with_space import FOLDERS, NAMES, free_in, inventory_with, lab_from, place_of_app
@@ -286,3 +296,38 @@ def test_impossible_space_of_a_drive_is_refused(values: dict[str, Any], code: st
     cluster = lab_from(inventory_with("drive", GIB), tmp_path).world.cluster
     request = REQUEST_TYPES["correct-drive-space"](**({"node": NODE, "drive": "e:", "free_bytes": 0} | values))
     assert [problem.code for problem in request.check(cluster)] == [code]
+
+
+@pytest.mark.quick_cases("drive-True")
+@pytest.mark.parametrize("has_room", [False, True])
+@pytest.mark.parametrize("place", FOLDERS)
+def test_copy_whose_script_will_stop_is_red_and_still_accepted(place: str, has_room: bool, tmp_path: Path) -> None:
+    """The copy needs 120 GB, and 240 GB together with its export."""
+    lab, request = _prepared("clone-vm", place, (400 if has_room else 200) * GIB, tmp_path)
+    result = forecast(lab.world, request, runs=1)
+    assert result.result == "succeeded"
+    assert (result.brief.rating is Rating.BAD, result.harm.rating is Rating.BAD) == (not has_room, not has_room)
+    assert result.brief.sentence.startswith("The real cluster needs 240") is not has_room
+
+
+def test_copy_that_only_lacks_room_by_an_estimate_is_not_red(tmp_path: Path) -> None:
+    lab, request = _prepared("clone-vm", "volume", 200 * GIB, tmp_path)
+    cluster = lab.world.cluster
+    cluster.put(replace(cluster.volumes[place_of_app(lab).volume], is_use_estimated=True))
+    (caveat,) = (caveat for caveat in caveats_of(request.check(cluster)) if caveat.code == "no-room-meanwhile")
+    assert (caveat.rating, "The script may stop" in caveat.text) == (Rating.WARNING, True)
+
+
+@pytest.mark.parametrize(
+    ("spare_gib", "is_taken", "words"),
+    [(-1, False, "can fill"), (1, False, "is nearly full"), (-1, True, "is nearly full")],
+)
+def test_checkpoint_can_only_fill_what_it_can_outgrow(spare_gib: int, is_taken: bool, words: str) -> None:
+    """`spare_gib`: what is free beyond its disks and its memory. The memory of a taken one is already on the volume."""
+    vm = small_vm()
+    cluster = Cluster(small_record((vm,)))
+    ((place, max_bytes),) = max_checkpoint_bytes(cluster, vm).items()
+    free_bytes = max_bytes + spare_gib * GIB
+    cluster.put(replace(cluster.volumes[place.volume], size_bytes=12 * free_bytes, used_bytes=11 * free_bytes))
+    (problem,) = can_fill_warnings(cluster, vm, is_taken=is_taken)
+    assert (problem.code, words in problem.message) == ("little-room", True)

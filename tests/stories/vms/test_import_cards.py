@@ -180,3 +180,29 @@ def test_shortened_id_is_copied_whole(qtbot, furnished):
     menu.actions()[0].trigger()
     menu.close()
     assert QGuiApplication.clipboard().text() == ORIGINAL.guid
+
+
+@pytest.mark.thorough
+def test_stack_is_not_described_by_its_first_copy(qtbot, furnished):
+    user = Importer(qtbot, furnished)
+    user.dialog.form.count.value = 3
+    user.sends()
+    user.waits(600)
+    copies = [vm for vm in user.bridge.cluster.vms.values() if vm.id != ORIGINAL.id]
+    node_count = len({vm.owner for vm in copies})
+    assert node_count > 1
+    assert user.pair.copy.state_and_node == f"Running on {node_count} nodes"
+    user.waits(1, TurnOffVm(copies[-1].id))
+    assert user.pair.copy.state_and_node == "2 of 3 running"
+
+
+@pytest.mark.thorough
+def test_picture_is_dimmed_until_the_forecast_is_that_of_the_form(qtbot, furnished):
+    user = Importer(qtbot, furnished)
+    dialog = user.dialog
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current and dialog.refusal.veil.isHidden())
+    dialog.form.count.value = 2
+    dialog.redraw()
+    assert dialog.refusal.veil.isVisible()
+    qtbot.waitUntil(dialog.refusal.veil.isHidden)
+    assert len(dialog.job.forecast.preview.tasks) >= 2

@@ -301,7 +301,9 @@ class JobDialog(GraphDialog, Generic[J]):
         if refused != self.refusal.refused or self.bridge.revision != self._refusal_revision:
             self._refusal_revision = self.bridge.revision
             self.refusal.show_refusal(job.cluster, refused)
-        self.refusal.dim_usual_picture(has_refused_field=bool(job.draft.input_error))
+        is_waiting = job.phase is JobPhase.DRAFTING and (job.draft.is_checking or job.forecast.is_coming)
+        is_outdated = self.pictures_refusals and is_waiting and job.forecast.preview is not None
+        self.refusal.dim_usual_picture(has_refused_field=bool(job.draft.input_error), is_outdated=is_outdated)
 
     def _on_change(self) -> None:
         """The buttons follow at once, so that a click never meets an outdated one. The graphs can wait."""

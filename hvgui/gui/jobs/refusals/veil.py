@@ -1,4 +1,4 @@
-"""Dims a picture that doesn't show what the form asks for, because that is refused."""
+"""Dims a picture that doesn't show what the form asks for, because that is refused or still being forecast."""
 
 from __future__ import annotations
 

@@ -69,9 +69,9 @@ class RefusalView(QWidget):
             self.hide()
             self._usual_picture.show()
 
-    def dim_usual_picture(self, *, has_refused_field: bool) -> None:
-        """Dim the usual picture while the request or the text of a field is refused."""
-        is_dimmed = has_refused_field or self.refused is not None
+    def dim_usual_picture(self, *, has_refused_field: bool, is_outdated: bool) -> None:
+        """Dim the usual picture while the request or the text of a field is refused, or its forecast is outdated."""
+        is_dimmed = has_refused_field or is_outdated or self.refused is not None
         self.veil.setVisible(is_dimmed)
         if is_dimmed:
             self.veil.raise_()

@@ -23,6 +23,7 @@ from hvgui.requests.core.problems import warning
 from tests.harness.window.scripted_session import Script, forecast_of, live_task, streaming_record
 
 LIVE, QUICK = TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION
+OUTRUN_TASK = msgspec.structs.replace(live_task(), result=MigrationResult(43.0, 2, 9.3, 10**9, converged=False))
 
 
 def test_range_is_omitted_when_both_ends_look_the_same() -> None:
@@ -36,7 +37,7 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
     [
         ({}, LIVE, "Clients won't notice: 120 ms blackout", "good"),
         (
-            {"converges": False, "blackout_seconds": Span(9.3, 9.0, 9.6)},
+            {"converges": False, "blackout_seconds": Span(9.3, 9.0, 9.6), "tasks": (OUTRUN_TASK,)},
             LIVE,
             "Clients will notice: 9.3 s blackout\n"
             "The blackout is long because the guest changes its memory faster than the passes can send it.",

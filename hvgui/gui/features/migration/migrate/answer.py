@@ -14,10 +14,11 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PENDING, WHY, Brief, Detail, Figure, Remark, brief_of, extended, rests_on
+from hvgui.cluster.results.eviction import past_eviction_text
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.rules.blackout import eviction_of, harm_of_moves
 from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
@@ -64,7 +65,16 @@ def describe_sent_migration(job: MigrateJob, _view: ClusterView | None) -> Brief
     brief = _of_several_sent(job) if job.is_for_several else _of_one_sent(job)
     is_automatic = not job.is_for_several and any(map(job.bridge.task_log.is_of_balancer, job.parts.tasks))
     notes = [Remark(NEUTRAL, tr("Automatic balancing started it."))] if is_automatic else []
-    return extended(_with_unread_facts(job, brief), notes)
+    return extended(_with_unread_facts(job, brief), (*_past_evictions(job), *notes))
+
+
+def _past_evictions(job: MigrateJob) -> Iterator[Remark]:
+    """Yield which of the VMs that have moved were paused for longer than their guest cluster waits."""
+    if not job.phase.is_over:
+        return
+    evictions = (eviction_of(job.cluster, task) for task in job.parts.tasks)
+    for eviction in islice(filter(None, evictions), _MAX_REMARKS):
+        yield Remark(Rating.WARNING, past_eviction_text(eviction))
 
 
 def _as_measured(job: MigrateJob) -> Brief:
@@ -141,6 +151,7 @@ def _forecast(job: MigrateJob) -> Brief:
         is_real=is_imported(job.cluster),
         is_counted=counts_clients(job.cluster, (job.shown_vm,)),
         limit=limit_text(job),
+        pass_rule=job.cluster.profile.pass_rule,
     )
 
 
@@ -248,8 +259,9 @@ def _of_one_sent(job: MigrateJob) -> Brief:
         return Brief(tr("The migration of {vm} is being requested.", vm=part.vm_name))
     node = node_name(job.cluster, task.target)
     is_counted = counts_clients(job.cluster, (task.vm,))
+    pass_rule = job.cluster.profile.pass_rule
     if job.phase.is_over:
-        brief = sentences.brief_after(task, part.vm_name, node, is_counted=is_counted)
+        brief = sentences.brief_after(task, part.vm_name, node, is_counted=is_counted, pass_rule=pass_rule)
         # A pass more or less is no news if nobody has noticed. The details have it.
         if brief.rating is not Rating.GOOD and any(figure.inside is False for figure in figures_of(job)):
             outside = tr("The result is outside the range of the forecast.")
@@ -258,20 +270,20 @@ def _of_one_sent(job: MigrateJob) -> Brief:
     scene = job.scene()
     if scene is None or scene.expected is None:
         step = sentences.step_headline(task, part.vm_name, node)
-        return _with_marks(job, part, Brief(step, Rating.IN_PROGRESS, figures=_copying(job, part)))
+        return _with_marks(job, part, Brief(step, Rating.IN_PROGRESS, figures=_copying(job, part, None)))
     now_ns = job.bridge.time_ns
     end_ns = job_clock_of(job.bridge).end_ns([task.id]) or scene.end_ns(now_ns) or now_ns
     forecast = _steady_blackout(job, judged_on(job.cluster, None, scene.expected))
-    brief = sentences.brief_during(task, forecast, part.vm_name, node, is_counted=is_counted)
+    brief = sentences.brief_during(task, forecast, part.vm_name, node, is_counted=is_counted, pass_rule=pass_rule)
     if forecast.result != "succeeded":
         return brief
     others = brief.figures
     if brief.rating is Rating.IN_PROGRESS:
-        others = _copying(job, part) or others
+        others = _copying(job, part, scene.expected) or others
     return _with_marks(job, part, replace(brief, figures=(time_left(in_seconds(end_ns - now_ns)), *others)))
 
 
-def _copying(job: MigrateJob, part: JobPart) -> tuple[Figure, ...]:
+def _copying(job: MigrateJob, part: JobPart, expected: Task | None) -> tuple[Figure, ...]:
     """Return the figures of the passes. The last reading says nothing about a moment in the past."""
     progress = part.progress
     if part.task is None or progress is None or job.bridge.is_in_past:
@@ -280,8 +292,12 @@ def _copying(job: MigrateJob, part: JobPart) -> tuple[Figure, ...]:
         return ()
     rate = speed(progress.link_bytes_per_second)
     if job.transport is Transport.COMPRESSION:
-        rate = replace(rate, label=tr("compressed"))  # The memory beside it shrinks faster than this.
-    return rate, Figure(format_bytes(progress.remaining_memory_bytes), tr("to copy"))
+        rate = replace(rate, label=tr("compressed"))  # The memory in the graph shrinks faster than this.
+    # Like the speed, it counts bytes on the network. Like the time left, it includes the passes that are to come.
+    left_bytes = progress.rest_bytes
+    if expected is not None and expected.result is not None:
+        left_bytes = max(left_bytes, expected.result.sent_bytes - progress.sent_bytes)
+    return rate, Figure(format_bytes(left_bytes), tr("to send"))
 
 
 def _with_marks(job: MigrateJob, part: JobPart, brief: Brief) -> Brief:

@@ -8,12 +8,14 @@ from collections.abc import Callable, Iterable, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.releases.profiles import PassRule
 from hvgui.cluster.results.brief import Brief, Figure, Remark, as_sentence, brief_of, extended
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import clients_brief, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import REAL_BLACKOUT_SECONDS, TimeRange, blackout_text, is_long_blackout
 from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.rules.last_pass import ForcedStop, forced_stop_of
 from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -29,7 +31,14 @@ from hvgui.lab.forecasts.forecast_text import coming_losses, will_fail
 from hvgui.lab.messages.frames import Forecast
 
 WHERE_TIME_GOES = "Where the time goes"
-_OUTRUNS_THE_LINK = "The blackout is long because the guest changes its memory faster than the passes can send it."
+_FORCED_STOPS = {
+    ForcedStop.PASS_LIMIT: "The blackout is long because the limit of {count} passes ends the copying, although they "
+    "still shrink.",
+    ForcedStop.KEPT_PACE: "The blackout is long because the guest changes its memory almost as fast as the passes "
+    "can send it.",
+    ForcedStop.OUTRUN: "The blackout is long because the guest changes its memory faster than the passes can send it.",
+}
+_USUAL_PASS_RULE = PassRule()
 
 _LONGEST = "longest blackout"
 _STEP_HEADLINES = {
@@ -84,6 +93,7 @@ def brief_before(
     is_real: bool = False,
     is_counted: bool = True,
     limit: str = "",
+    pass_rule: PassRule = _USUAL_PASS_RULE,
 ) -> Brief:
     """Word the forecast's harm. Its caller adds the caveats. Nothing measures the clients of a followed cluster.
 
@@ -105,7 +115,8 @@ def brief_before(
     losses = coming_losses(forecast, kind, is_counted=is_counted and knows_clients)
     # Passes that stay above the threshold are harmless as long as the blackout is short.
     if not forecast.converges and harm.vms and is_long_blackout(blackout_seconds):
-        losses.append(tr(_OUTRUNS_THE_LINK))
+        results = (task.result for task in forecast.tasks if task.kind is TaskKind.LIVE_MIGRATION)
+        losses += _why_blackout_is_long(next(results, None), pass_rule)
     label = with_boot_mark("blackout", kind is TaskKind.MOVE)
     return replace(
         answer,
@@ -113,6 +124,14 @@ def brief_before(
         outcome=tr("{vm} moves to {node}. {limit}", vm=vm, node=node, limit=limit).rstrip(),
         figures=(time, blackout_figure(blackout, label, is_noticed=bool(harm.vms))),
     )
+
+
+def _why_blackout_is_long(result: MigrationResult | None, pass_rule: PassRule) -> list[str]:
+    """Return the sentence on passes that were stopped by force, if they were."""
+    stop = None if result is None else forced_stop_of(result, pass_rule)
+    if stop is None:
+        return []
+    return [tr(_FORCED_STOPS[stop], count=pass_rule.max_passes)]
 
 
 def step_headline(task: Task, vm: str, node: str) -> str:
@@ -129,9 +148,9 @@ def step_headline(task: Task, vm: str, node: str) -> str:
     return tr(template, vm=vm, node=node, number=task.pass_number)
 
 
-def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool = True) -> Brief:
+def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool, pass_rule: PassRule) -> Brief:
     """Describe the present step, and whether clients will notice. Its only figure is the blackout."""
-    answer = brief_before(forecast, task.kind, vm, node, is_counted=is_counted)
+    answer = brief_before(forecast, task.kind, vm, node, is_counted=is_counted, pass_rule=pass_rule)
     if forecast.result != "succeeded":
         return answer
     step = step_headline(task, vm, node)
@@ -141,7 +160,9 @@ def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_count
     return Brief(step, Rating.IN_PROGRESS, outcome=as_sentence(answer.sentence) if figures else "", figures=figures)
 
 
-def brief_after(task: Task, vm: str, node: str, *, is_counted: bool = True) -> Brief:
+def brief_after(
+    task: Task, vm: str, node: str, *, is_counted: bool = True, pass_rule: PassRule = _USUAL_PASS_RULE
+) -> Brief:
     """Describe what happened."""
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:
@@ -156,7 +177,7 @@ def brief_after(task: Task, vm: str, node: str, *, is_counted: bool = True) -> B
         outcome = f"{headline}."
         headline = tr("Clients noticed")
     answer = Brief(headline, rating_of(task), outcome=outcome, figures=tuple(figures))
-    answer = with_remarks(answer, _past_losses(result, task.kind, is_counted=is_counted))
+    answer = with_remarks(answer, _past_losses(result, task.kind, pass_rule, is_counted=is_counted))
     if result.connections_lost:
         # That is worse than being noticed. A remark that adds their number stays.
         headline = tr("Clients lost their connections")
@@ -170,7 +191,7 @@ def _how_it_ended(task: Task) -> str:
     return f"{ending}."
 
 
-def _past_losses(result: MigrationResult, kind: TaskKind, *, is_counted: bool) -> list[Remark]:
+def _past_losses(result: MigrationResult, kind: TaskKind, pass_rule: PassRule, *, is_counted: bool) -> list[Remark]:
     losses = []
     if lost := result.connections_lost:
         losses.append(were_lost_text(lost, is_counted=is_counted))
@@ -178,8 +199,8 @@ def _past_losses(result: MigrationResult, kind: TaskKind, *, is_counted: bool) -
         losses.append(tr("The video stopped."))
     elif result.streams_stalled:
         losses.append(tr("The video stalled for {length}.", length=format_seconds(result.stall_seconds)))
-    if not result.converged and is_long_blackout(result.blackout_seconds):
-        losses.append(tr(_OUTRUNS_THE_LINK))
+    if is_long_blackout(result.blackout_seconds):
+        losses += _why_blackout_is_long(result, pass_rule)
     return [Remark(Rating.WARNING, loss) for loss in losses]
 
 

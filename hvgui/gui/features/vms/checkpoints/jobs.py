@@ -272,7 +272,7 @@ class TakeCheckpointJob(CheckpointJob):
         count = len(self.parts)
         growth = counted(count, "It grows until you delete it.", "They grow until you delete them.")
         taken = counted(count, "A snapshot of {vm} was taken", "{count} snapshots were taken", vm=self.vm.name)
-        if count == 1 and (can_fill := next(can_fill_warnings(self.cluster, self.vm), None)):
+        if count == 1 and (can_fill := next(can_fill_warnings(self.cluster, self.vm, is_taken=True), None)):
             # A worse headline turns this one into a warning below it, so it can't be the good news.
             return Brief(can_fill.message.removesuffix("."), Rating.WARNING, outcome=f"{taken}. {growth}")
         return Brief(taken, Rating.GOOD, outcome=growth)

@@ -24,11 +24,13 @@ from hvgui.cluster.results.brief import (
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.import_vm.graphs import space_change
 from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownCopy
-from hvgui.gui.features.vms.import_vm.job import ImportJob
+from hvgui.gui.features.vms.import_vm.job import ImportJob, place_of
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
@@ -43,10 +45,11 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import Preview
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.problems import StopsScript, blockers
 from hvgui.requests.vms.import_and_clone import CloneVm, memory_warnings
 
 _MAX_FIGURES = 3
+_MAX_PLACES = 2
 
 
 def answer_of(job: ImportJob, _view: ClusterView | None = None) -> Brief:
@@ -99,7 +102,7 @@ def _from_forecast(job: ImportJob) -> Brief:
         times = _as_minimums(job, forecast_times(forecast.preview, only_fast_end=True))
     brief = replace(brief, figures=_with_sizes(job, times))
     reasons = (_where_files_go(job), _memory_left_behind(job))
-    if _knows_who_notices(job):
+    if _knows_who_notices(job) or brief.rating is Rating.BAD:
         return with_explanations(brief, filter(None, reasons))
     return with_reasons(brief, reasons)
 
@@ -148,6 +151,8 @@ def _sizes(job: ImportJob) -> Iterator[Figure]:
     is_assumed = has_assumed_file(job.cluster, originals)
     size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
     yield from copy_figures(job, size_bytes, is_assumed=is_assumed, is_minimum=change.is_minimum)
+    if len(_places_of_copies(job)) > 1:
+        return  # One figure can't tell what each of them has left.
     has_assumed_memory = any(
         rests_on_stand_in(job.cluster, job.cluster.vms.get(vm), Input.VM_MEMORY) for vm in originals
     )
@@ -157,11 +162,21 @@ def _sizes(job: ImportJob) -> Iterator[Figure]:
 def _where_files_go(job: ImportJob) -> str:
     if job.draft.plan.choices.in_place:
         return tr("No files are copied.")
-    place = job.place
-    if place is None or not place.exists_in(job.cluster):
+    places = _places_text(job)
+    if not places:
         return ""
-    template = "The files are on {place}." if job.phase is JobPhase.DONE else "The files go to {place}."
-    return tr(template, place=place.name_in_sentence(job.cluster))
+    template = "The files are on {places}." if job.phase is JobPhase.DONE else "The files go to {places}."
+    return tr(template, places=places)
+
+
+def _places_of_copies(job: ImportJob) -> list[StoragePlace]:
+    """Return where the new VMs are stored. On the nodes' own drives, that differs between them."""
+    places = dict.fromkeys((job.place, *(place_of(job.cluster, vm) for vm in job.records)))
+    return [place for place in places if place is not None and place.exists_in(job.cluster)]
+
+
+def _places_text(job: ImportJob) -> str:
+    return list_names([place.name_in_sentence(job.cluster) for place in _places_of_copies(job)], _MAX_PLACES)
 
 
 def refusal_brief(plan: CopyPlan) -> Brief:
@@ -184,7 +199,10 @@ def forecast_brief(cluster: Cluster, plan: CopyPlan, preview: Preview) -> Brief:
     rating = Rating.UNKNOWN if preview.duration_seconds is None else Rating.GOOD
     figures = forecast_times(preview)
     sentence = _expected_result(cluster, plan, preview)
-    return brief_of(sentence, rating, _reasons(plan, preview), (rests_on(preview.consequences),), figures)
+    brief = brief_of(sentence, rating, _reasons(plan, preview), (rests_on(preview.consequences),), figures)
+    if any(isinstance(problem, StopsScript) for problem in plan.warnings):
+        return replace(brief, outcome="")  # The copy would only exist in the lab.
+    return brief
 
 
 def _reasons(plan: CopyPlan, preview: Preview) -> Iterator[Remark]:
@@ -243,10 +261,10 @@ def destination_text(job: ImportJob) -> str:
     if not job.records or all(part.phase.can_be_tried_again for part in job.parts):
         return ""
     nodes = _nodes_text(job.cluster, {vm.owner for vm in job.records})
-    place = job.place
-    if place is None or not place.exists_in(job.cluster):
+    places = _places_text(job)
+    if not places:
         return tr("On {nodes}", nodes=nodes)
-    return tr("On {nodes}, stored on {place}", nodes=nodes, place=place.name_in_sentence(job.cluster))
+    return tr("On {nodes}, stored on {places}", nodes=nodes, places=places)
 
 
 def _while_running(job: ImportJob) -> Brief:

@@ -76,7 +76,9 @@ class ImportPage(Page):
         self._destination.setText(destination_text(job))
         self.steps.show_steps(steps_of(job))
         if job.backend.is_simulated:
-            self._show_screens(screen_view(shown, pair.copy, started_share(job)), original_screen_view(shown))
+            self._show_screens(
+                screen_view(shown, shown.pair_alone().copy, started_share(job)), original_screen_view(shown)
+            )
 
     def _show_screens(self, copy: ScreenView | None, original: ScreenView | None) -> None:
         if copy is not None and original is not None:

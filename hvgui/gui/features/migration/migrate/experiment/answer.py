@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskState
+from hvgui.cluster.releases.profiles import PassRule
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, extended
 from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief, few_names
@@ -17,6 +18,7 @@ from hvgui.cluster.results.time_range import is_long_blackout
 from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.last_pass import ForcedStop, forced_stop_of
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
@@ -40,6 +42,21 @@ from hvgui.requests.core.request import vm_name
 
 _ABOUT_REAL_SPEED = ("slow-network", "faster-network")
 """The codes of the warnings that no longer hold once another speed is tried."""
+_FORCED_STOPS = {
+    ForcedStop.PASS_LIMIT: (
+        "The passes shrink, but the limit of {count} passes ends them too soon.",
+        "The passes shrink, but the limit of {count} passes ends them too soon, and {cause}.",
+    ),
+    ForcedStop.KEPT_PACE: (
+        "{vm} changes its memory almost as fast as the network copies it.",
+        "{vm} changes its memory almost as fast as it's copied, and {cause}.",
+    ),
+    ForcedStop.OUTRUN: (
+        "{vm} changes its memory faster than the network copies it.",
+        "{vm} changes its memory faster than it's copied, and {cause}.",
+    ),
+}
+"""Why a blackout is long: if the network limits the speed, and if something else does."""
 
 
 def answer_experiment(job: MigrateJob, forecast: ExperimentForecast, real: ExperimentForecast) -> Brief:
@@ -54,7 +71,7 @@ def answer_experiment(job: MigrateJob, forecast: ExperimentForecast, real: Exper
         figures = _compare_figures(figures, real_figures)
     knows_clients = job.backend.is_simulated
     headline = clients_brief(forecast.harm, is_real=is_imported(cluster), knows_clients=knows_clients, is_invented=True)
-    reason = _give_reason(vm_name(cluster, task.vm), forecast, task.result)
+    reason = _give_reason(vm_name(cluster, task.vm), forecast, task.result, cluster.profile.pass_rule)
     if assumption := _name_assumptions(cluster, task, forecast.trial.conditions, real.trial.conditions):
         reason = f"{reason} {assumption}"
     brief = replace(headline, outcome=reason, figures=figures)
@@ -96,7 +113,7 @@ def _answer_without_success(forecast: ExperimentForecast) -> Brief:
     return Brief(headline, Rating.UNKNOWN, outcome=tr("The forecast ends there, so the blackout isn't known."))
 
 
-def _give_reason(vm: str, forecast: ExperimentForecast, result: MigrationResult) -> str:
+def _give_reason(vm: str, forecast: ExperimentForecast, result: MigrationResult, pass_rule: PassRule) -> str:
     notice = forecast.trial.notice
     cause = name_limit(forecast.trial.limit)
     if notice is Notice.UNKNOWN:
@@ -104,21 +121,21 @@ def _give_reason(vm: str, forecast: ExperimentForecast, result: MigrationResult)
     if notice is Notice.MAYBE:
         return tr("That depends on how fast the real cluster copies.")
     if notice is Notice.YES:
-        return _explain_long_blackout(vm, result, cause)
+        return _explain_long_blackout(vm, result, pass_rule, cause)
     if cause:
         return tr("A network faster than this wouldn't help: {cause}.", cause=cause)
     return tr("The blackout would be short.")
 
 
-def _explain_long_blackout(vm: str, result: MigrationResult, cause: str) -> str:
+def _explain_long_blackout(vm: str, result: MigrationResult, pass_rule: PassRule, cause: str) -> str:
     """`cause`: the clause on what limits the speed, if that isn't the network."""
     if not is_long_blackout(result.blackout_seconds):
         return tr("The blackout would be short, but clients could still be interrupted.")
-    if result.converged:
+    stop = forced_stop_of(result, pass_rule)
+    if stop is None:
         return tr("Even the last changes would take long to send.")
-    if cause:
-        return tr("{vm} changes its memory faster than it's copied, and {cause}.", vm=vm, cause=cause)
-    return tr("{vm} changes its memory faster than the network copies it.", vm=vm)
+    by_network, by_other_cause = _FORCED_STOPS[stop]
+    return tr(by_other_cause if cause else by_network, vm=vm, cause=cause, count=pass_rule.max_passes)
 
 
 def _list_figures(

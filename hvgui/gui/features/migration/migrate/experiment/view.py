@@ -262,7 +262,7 @@ class ExperimentView(QWidget):
         self._show_clients(None if self._input_error else forecast)
         self._drawn = forecast
         self.graphs.setEnabled(not self._input_error)  # Their menus would copy them.
-        self.veil.setVisible(bool(self._input_error))
+        self.veil.setVisible(bool(self._input_error) or (forecast is not None and experiment.is_overdue))
 
     def _current_brief(self) -> Brief | None:
         """Return the answer, or None while it's being calculated."""

@@ -1,0 +1,41 @@
+"""The cause of a long blackout is the one that the bars of the passes show."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+import pytest
+
+from hvgui.cluster.records.tasks import MemoryPass, MigrationResult
+from hvgui.cluster.releases.profiles import PassRule, StopRule
+from hvgui.cluster.rules.last_pass import ForcedStop, forced_stop_of
+
+FIVE_PASSES = PassRule(max_passes=5)
+FIVE_OF_QEMU = PassRule(StopRule.THRESHOLD, max_passes=5)
+
+
+def result_of(sizes: tuple[int, ...], *, converged: bool = False) -> MigrationResult:
+    """`sizes`: what each pass copies, and then what the blackout does."""
+    passes = tuple(
+        MemoryPass(number, 0, 0, size, rest, size) for number, (size, rest) in enumerate(pairwise(sizes), start=1)
+    )
+    return MigrationResult(60.0, len(passes), 9.0, sum(sizes), converged, memory_passes=passes)
+
+
+@pytest.mark.parametrize(
+    ("sizes", "rule", "stop"),
+    [
+        ((640, 100, 70, 50, 40, 30), FIVE_PASSES, ForcedStop.PASS_LIMIT),
+        ((640, 100, 70, 50, 40, 39), FIVE_PASSES, ForcedStop.PASS_LIMIT),
+        ((640, 100, 97), FIVE_PASSES, ForcedStop.KEPT_PACE),
+        ((640, 100, 100), FIVE_PASSES, ForcedStop.OUTRUN),
+        ((640, 100, 70, 50, 40, 30), FIVE_OF_QEMU, ForcedStop.PASS_LIMIT),
+        ((640, 100, 100, 100, 100, 100), FIVE_OF_QEMU, ForcedStop.OUTRUN),
+    ],
+)
+def test_limit_is_only_the_cause_if_the_passes_shrink(sizes: tuple[int, ...], rule: PassRule, stop: ForcedStop) -> None:
+    assert forced_stop_of(result_of(sizes), rule) is stop
+
+
+def test_passes_that_converge_in_the_last_one_were_not_forced() -> None:
+    assert forced_stop_of(result_of((640, 100, 30, 10, 3, 1), converged=True), FIVE_PASSES) is None
