@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 import pytest
 from reference.requests import keys_of
 from write_reference import GUIDE, INVENTORY_FORMAT, MARKED, TABLES, with_tables
 
 from hvgui.cli.arguments import COMMANDS
+from hvgui.exchange.building.samples import sample
+from hvgui.lab.scenarios.requests import requests_of
+from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
 from hvgui.requests.catalogue import REQUEST_TYPES
 
 PAGES = [*sorted(GUIDE.glob("*/*.md")), INVENTORY_FORMAT]
@@ -43,3 +47,19 @@ def test_required_keys_are_marked():
     assert keys["vm"] == ("a VM or a pattern", True)
     assert keys["to"] == ("a node", True)
     assert keys["queue"] == ("true or false", False)
+
+
+@pytest.mark.parametrize("do", REQUEST_TYPES)
+def test_key_that_an_empty_request_lacks_first_is_marked_as_required(do):
+    keys = keys_of(REQUEST_TYPES[do])
+    record = sample("article-lab")
+    values = {"do": do, "vm": record.vms[0].name} if "vm" in keys else {"do": do}
+    try:
+        requests_of(Table(values, "", ScenarioText(Path(do), "")), record)
+    except ScenarioError as error:
+        missing_keys = re.findall(r"'(\w+)' is missing", str(error))
+    else:
+        missing_keys = []
+    required_keys = [key for key, (_, is_required) in keys.items() if is_required and key != "vm"]
+    assert set(missing_keys) <= set(required_keys)
+    assert bool(missing_keys) == bool(required_keys)

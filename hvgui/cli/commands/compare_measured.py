@@ -14,6 +14,7 @@ from hvgui.cli.terminal import (
     SUCCESS,
     BadInputError,
     format_table,
+    print_error,
     print_json,
     print_lines,
     progress,
@@ -32,7 +33,7 @@ from hvgui.lab.batch.measured_migrations import (
     read_measured,
     summarize_comparison,
 )
-from hvgui.lab.batch.measurement_table import MeasuredError, recognize_kind
+from hvgui.lab.batch.measurement_table import MeasuredError, recognize_kind, total_lines
 from hvgui.lab.batch.memory_readings import MEMORY_READINGS, SHIPPED_READINGS, read_memory_readings
 from hvgui.lab.batch.published_rows import PUBLISHED_TIMES, read_published
 from hvgui.shipped import shipped_file
@@ -93,6 +94,8 @@ def _compare_file(path: Path | None, *, as_json: bool) -> bool:
     if path is None:
         return print_published_comparison(read_published(), as_json=as_json)
     kind = recognize_kind(path, (MEMORY_READINGS, PUBLISHED_TIMES, MEASURED_RUNS))
+    for line in total_lines(path, kind):
+        print_error(f"{path}, line {line} was left out, because it's a total.")
     if kind is MEMORY_READINGS:
         return print_memory_comparison(read_memory_readings(path), as_json=as_json)
     if kind is PUBLISHED_TIMES:

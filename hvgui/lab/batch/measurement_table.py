@@ -13,6 +13,7 @@ import msgspec
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.files.csv_files import CsvTable, NotCsvError, NumberStyle, find_heading_row, heading_key, read_csv
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.tables.table import is_total
 from hvgui.lab.messages.errors import LabError
 
 LARGEST_FILE_BYTES = 64 * MIB
@@ -62,11 +63,12 @@ def recognize_kind(path: Path, kinds: Sequence[MeasurementKind]) -> MeasurementK
 
 
 def read_rows(path: Path, kind: MeasurementKind) -> Iterator[MeasurementRow]:
-    """Yield the rows below the column names. Titles above those are skipped. Raises MeasuredError."""
+    """Yield the rows below the column names. Titles above those are skipped, and totals too. Raises MeasuredError."""
     table = _read_table(path)
     heading, *rows = table.rows[_heading_row(table, kind) :]
     columns = _columns_of(heading.cells, kind)
     _check_columns(f"{path}, line {heading.line}", columns, kind)
+    rows = [row for row in rows if not _is_total(row.cells)]
     if not rows:
         raise MeasuredError(f"{path} has column names but no measurements.")
 
@@ -79,6 +81,18 @@ def read_rows(path: Path, kind: MeasurementKind) -> Iterator[MeasurementRow]:
             raise MeasuredError(f"{place}: there are {len(texts)} values for {len(columns)} columns.")
         cells = {column: text for column, text in zip(columns, texts, strict=False) if column and text}
         yield MeasurementRow(row.line, place, cells, style)
+
+
+def total_lines(path: Path, kind: MeasurementKind) -> list[int]:
+    """Return the lines that `read_rows` leaves out, because they are a spreadsheet's totals. Raises MeasuredError."""
+    table = _read_table(path)
+    return [row.line for row in table.rows[_heading_row(table, kind) + 1 :] if _is_total(row.cells)]
+
+
+def _is_total(cells: Sequence[str]) -> bool:
+    label = next(filter(None, map(str.strip, cells)), "")
+    # In a list of VMs, a dash is a separator. Here it can stand for a name that isn't known.
+    return any(map(str.isalpha, label)) and is_total(label)
 
 
 def _needed_columns_text(kind: MeasurementKind) -> str:

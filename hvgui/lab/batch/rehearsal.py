@@ -11,6 +11,7 @@ import msgspec
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.what_if import Interruptions
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_clock, in_seconds
@@ -181,7 +182,7 @@ class _RehearsalRun:
         if missing is not None:
             if isinstance(missing, Lun):
                 submitted.node = missing.name
-            elif missing.id == getattr(timed.request, "vm", None):
+            elif isinstance(missing, VirtualMachine) and missing.id == getattr(timed.request, "vm", None):
                 submitted.vm = missing.name
             submitted.message = f"{missing.name} wasn't found in this cluster."
         elif (request := request_at_this_moment(timed.request, cluster)) is None:

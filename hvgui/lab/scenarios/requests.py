@@ -24,12 +24,13 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.snapshots import shown
-from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Lun, Slot
+from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Lun, Slot, Volume
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.records.vm_settings import Clients, IntegrationService, Load
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId, every_kind
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
@@ -55,13 +56,13 @@ from hvgui.requests.failover.repairs import Repair
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
 from hvgui.requests.storage.pool import CreateVolume
-from hvgui.requests.storage.shared_volumes import CreateLun
+from hvgui.requests.storage.shared_volumes import AddSharedVolume, CreateLun
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot
 
-_KEPT_IF_OMITTED = {
+KEPT_IF_OMITTED = {
     "anti_affinity": "anti_affinity",
     "compatibility": "processor_compatibility",
     "minimum_features": "minimum_features",
@@ -75,8 +76,8 @@ OnSnapshot = ApplySnapshot | DeleteSnapshot | RenameSnapshot
 _NO_SNAPSHOT_NUMBER = 0
 
 _SLOT = re.compile(r"(IDE|SCSI) (\d{1,3}):(\d{1,3})", re.IGNORECASE)
+_KEYS_OF_NEW_DISKS = ("name", "size", "volume", "parent", "folder")
 _DISK_KINDS = {kind.value: kind for kind in (DiskKind.FIXED, DiskKind.DYNAMIC, DiskKind.DIFFERENCING)}
-_DEFAULT_VOLUME_NAME = re.compile(r"volume\d{1,6}", re.IGNORECASE)
 
 
 class CancelOf(msgspec.Struct, frozen=True):
@@ -92,8 +93,8 @@ class TimedRequest(msgspec.Struct, frozen=True):
     do: str
     """The request's name in a scenario, such as `live-migrate`."""
     request: Request | CancelOf | NamedSnapshot
-    made: tuple[VirtualMachine | Lun, ...] = ()
-    """The VMs and LUNs of the request that earlier ones create, with the IDs that they get if all of these succeed."""
+    made: tuple[VirtualMachine | Lun | Volume, ...] = ()
+    """The objects of the request that earlier ones create, with the IDs that they get if all of these succeed."""
 
 
 def read_requests(root: Table, record: ClusterRecord) -> tuple[TimedRequest, ...]:
@@ -104,13 +105,16 @@ def read_requests(root: Table, record: ClusterRecord) -> tuple[TimedRequest, ...
     requests: list[TimedRequest] = []
     initial_vms = {vm.id for vm in record.vms}
     initial_luns = {lun.id for lun in record.luns}
+    initial_volumes = {volume.id for volume in record.volumes}
     by_moment = sorted(((_read_time_ns(table), table) for table in root.tables("request")), key=lambda pair: pair[0])
     for at_ns, table in by_moment:
         for timed in requests_of(table, record, at_ns):
             lun: LunId | None = getattr(timed.request, "lun", None)
             new_vms = [vm for vm in record.vms if vm.id not in initial_vms and vm.id in vms_of(timed.request)]
             new_luns = [other for other in record.luns if other.id not in initial_luns and other.id == lun]
-            requests.append(msgspec.structs.replace(timed, made=(*new_vms, *new_luns)))
+            new_volume_ids = _volumes_of(timed.request) - initial_volumes
+            new_volumes = [volume for volume in record.volumes if volume.id in new_volume_ids]
+            requests.append(msgspec.structs.replace(timed, made=(*new_vms, *new_luns, *new_volumes)))
             record = with_server_of(with_machine_of(record, timed.request), timed.request)
             record = with_lun_of(record, timed.request)
     return tuple(requests)
@@ -121,6 +125,12 @@ def vms_of(request: Request | CancelOf | NamedSnapshot) -> tuple[VmId, ...]:
     vm: VmId | None = getattr(request, "vm", None)
     several: tuple[VmId, ...] = getattr(request, "vms", None) or ()
     return several if vm is None else (vm, *several)
+
+
+def _volumes_of(request: Request | CancelOf | NamedSnapshot) -> set[VolumeId | None]:
+    """Return the volumes that a request or its new disks name."""
+    parts = (request, *getattr(request, "disks", ()))
+    return {getattr(part, "volume", None) for part in parts}
 
 
 def _read_time_ns(table: Table) -> int:
@@ -184,8 +194,8 @@ def _read_request(kind: type[Request], table: Table, record: ClusterRecord, vm: 
         if kind is SetLinkSpeed and field.name == "bytes_per_second":
             reader = _read_network_speed  # In other requests, this field is a speed of storage.
         value = reader(table, record, vm) if reader else read_field(table, field.name, field.type, record)
-        if value is None and vm is not None and field.name in _KEPT_IF_OMITTED:
-            value = getattr(vm, _KEPT_IF_OMITTED[field.name])
+        if value is None and vm is not None and field.name in KEPT_IF_OMITTED:
+            value = getattr(vm, KEPT_IF_OMITTED[field.name])
         if other_key := kind.may_be_omitted.get(field.name):
             if value is None and not table.text(other_key):
                 raise table.error(f"'{key_of(field.name)}' is missing. Give either it or '{other_key}'.")
@@ -288,13 +298,10 @@ COPY_READERS: dict[str, Reader] = {"guid": _read_guid, "machine": _read_machine,
 
 
 def _read_volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VolumeId | None:
-    """Return an existing volume, or one that an `add-csv` of the scenario will have created by then."""
+    """Return an existing volume, or one that an earlier request of the scenario creates."""
     name = table.text("volume")
     if name is None:
         return None
-    names = [volume.name.casefold() for volume in record.volumes]
-    if name.casefold() not in names and _DEFAULT_VOLUME_NAME.fullmatch(name):
-        return _future_volume_id(record, name)
     return find_one(table, "volume", name, "Cluster Shared Volume", record.volumes).id
 
 
@@ -406,9 +413,6 @@ def with_machine_of(record: ClusterRecord, request: object) -> ClusterRecord:
     if not isinstance(request, ImportVm | CloneVm | NewVm):
         return record
     cluster = Cluster(record)
-    if isinstance(request, CloneVm | NewVm) and request.volume is not None and request.volume not in cluster.volumes:
-        # An `add-csv` will have made the volume by then. To name the VM, any other place will do.
-        request = replace(request, volume=None)
     match request:
         case ImportVm() | CloneVm():
             machine = request.incoming(cluster).vm
@@ -468,17 +472,20 @@ def by_name(request: Request, table: Table) -> Request | NamedSnapshot:
     return NamedSnapshot(request.vm, name, request)
 
 
-def _future_volume_id(record: ClusterRecord, name: str) -> VolumeId:
-    """Predict a future volume. IDs are assigned in order, and names use the lowest free number."""
+def _future_volume(record: ClusterRecord, lun_id: LunId) -> Volume:
+    """Predict the volume of an `add-csv`. IDs are assigned in order, and names use the lowest free number."""
     taken = {volume.name.casefold() for volume in record.volumes}
-    number = int(name[len("volume") :])
-    free_before = sum(f"volume{lower}" not in taken for lower in range(1, number))
+    name = unique_name(lambda number: f"Volume{number}", lambda candidate: candidate.casefold() in taken)
     highest_id = max((volume.id for volume in record.volumes), default=-1)
-    return VolumeId(max(record.last_volume_id, highest_id) + 1 + free_before)
+    size_bytes = next(lun.size_bytes for lun in record.luns if lun.id == lun_id)
+    return Volume(VolumeId(max(record.last_volume_id, highest_id) + 1), name, lun_id, record.nodes[0].id, size_bytes)
 
 
 def with_lun_of(record: ClusterRecord, request: object) -> ClusterRecord:
     """Return the cluster with the LUN or volume that a request creates, so that later requests can name it."""
+    if isinstance(request, AddSharedVolume):
+        # It isn't checked, because an earlier request may first make it possible.
+        return replace(record, volumes=(*record.volumes, _future_volume(record, request.lun)))
     if isinstance(request, CreateVolume) and not blockers(request.check(cluster := Cluster(record))):
         for new_record in request.records(cluster):
             cluster.put(new_record)
@@ -491,7 +498,9 @@ def with_lun_of(record: ClusterRecord, request: object) -> ClusterRecord:
 
 def _read_disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskToAdd:
     slot = _read_slot(table, record, vm)
-    if table.has("kind"):
+    # A new disk can be stored on a LUN too, so only its other keys tell it from a whole LUN.
+    is_new = any(map(table.has, _KEYS_OF_NEW_DISKS)) or not table.has("lun")
+    if table.has("kind") or (is_new and not table.has("path")):
         disk = _read_new_disk(table, record, vm, slot)
     elif table.has("path"):
         disk = ExistingDisk(table.needed("path", _read_disk_key(table, record, vm)), slot, bool(table.flag("shared")))
@@ -549,14 +558,20 @@ def read_load_watch(table: Table) -> LoadWatch:
 # While the scenario runs
 
 
-def with_present_ids(timed: TimedRequest, cluster: Cluster) -> tuple[TimedRequest, VirtualMachine | Lun | None]:
+def with_present_ids(
+    timed: TimedRequest, cluster: Cluster
+) -> tuple[TimedRequest, VirtualMachine | Lun | Volume | None]:
     """Return the request with the actual IDs of the VMs and LUNs that earlier requests created.
 
-    They differ from the expected IDs if an earlier request was refused. The second result is a VM or a LUN that the
+    They differ from the expected IDs if an earlier request was refused. The second result is an object that the
     request needs but that doesn't exist, or None.
     """
     changed: dict[str, object] = {}
     for expected in timed.made:
+        if isinstance(expected, Volume):
+            if expected.id not in cluster.volumes:
+                return timed, expected
+            continue
         present = _present_id(expected, cluster)
         if present is None:
             return timed, expected

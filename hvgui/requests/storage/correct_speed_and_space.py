@@ -8,7 +8,9 @@ from typing import ClassVar
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import FileSystem, NodeDrive, San, StorageJob, StorageRoute, TimedJob, Volume
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.measurements.time_ranges import has_time_ranges
 from hvgui.cluster.rules.storage.node_drives import as_root, drive_title
 from hvgui.cluster.rules.storage.offloading import why_no_odx, why_no_refs
@@ -31,13 +33,18 @@ class CorrectSanSpeed(SanRequest, frozen=True, tag="correct-san-speed"):
     title_text = "Correct the speed of {san}"
     cmdlet = "# This only corrects what the lab knows about {san}."
 
-    bytes_per_second: float
+    bytes_per_second: float = 0.0
+    """0: as it is."""
     iops: float = 0.0
     """0: as it is."""
 
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
-        del cluster
-        if not 1e6 <= self.bytes_per_second <= 1e12:
+        keeps_bandwidth = not self.bytes_per_second and bool(self.iops)
+        if keeps_bandwidth and source_of(cluster, Input.STORAGE_SPEED, san).is_guess:
+            # Both figures have one source, so the assumed one would count as entered from then on.
+            text = f"Can't correct only the IOPS of {san.name} because its bandwidth is a guess too."
+            return (Problem("speed", text, "Enter both."),)
+        if not keeps_bandwidth and not 1e6 <= self.bytes_per_second <= 1e12:
             return (Problem("speed", f"The bandwidth of {san.name} must be between 1 MB/s and 1,000 GB/s."),)
         if self.iops and not 10 <= self.iops <= 1e9:
             return (Problem("iops", f"The IOPS of {san.name} must be between 10 and 1,000,000,000."),)

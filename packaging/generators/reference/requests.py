@@ -6,20 +6,22 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from types import NoneType
-from typing import Any, get_args, get_origin
+from typing import Any, TypeVar, get_args, get_origin
 
 import msgspec
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.exchange.building.samples import sample
-from hvgui.lab.scenarios.fields import choice_names, read_field
-from hvgui.lab.scenarios.requests import reader_of
+from hvgui.lab.scenarios.fields import choice_names, key_of, read_field
+from hvgui.lab.scenarios.requests import KEPT_IF_OMITTED, reader_of
 from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.request import Request
 from reference.table import markdown_table
+
+T = TypeVar("T")
 
 _NAMED: dict[object, str] = {
     NodeId: "node",
@@ -54,10 +56,16 @@ class RecordingTable(Table):
     def __init__(self) -> None:
         super().__init__({}, "", ScenarioText(Path(), ""))
         self.expected_by_key: dict[str, str] = {}
+        self.needed_keys: set[str] = set()
 
     def _record(self, key: str, expected: str) -> None:
         if not self.expected_by_key.get(key):
             self.expected_by_key[key] = expected
+
+    def needed(self, key: str, value: T | None) -> T:
+        """See Table.needed."""
+        self.needed_keys.add(key)
+        return super().needed(key, value)
 
     def has(self, key: str) -> bool:
         self._record(key, "")
@@ -148,12 +156,27 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
             continue
         if field.name == "entered":  # It follows from the other keys.
             continue
-        read_keys = _keys_read(field.name, field.type, record)
-        is_needed = field.required and field.name != "guid" and len(read_keys) == 1
-        is_needed &= field.name not in kind.may_be_omitted
-        for key, expected in read_keys.items():
-            keys.setdefault(key, (expected or _TABLES[key], is_needed))
+        needed_keys = _needed_keys(field, record)
+        other_key = kind.may_be_omitted.get(field.name)
+        for key, expected in _keys_read(field.name, field.type, record).items():
+            words = expected or _TABLES[key]
+            if other_key:
+                words += f", unless `{other_key}` is given"
+            elif key == "payload":
+                words += " in place of `speed`"
+            keys.setdefault(key, (words, key in needed_keys))
     return keys
+
+
+def _needed_keys(field: msgspec.structs.FieldInfo, record: ClusterRecord) -> set[str]:
+    """Return the keys that the parser misses if a table has nothing for a field."""
+    table = RecordingTable()
+    reader = reader_of(field.name, field.type)
+    with suppress(ScenarioError):
+        value = reader(table, record, record.vms[0]) if reader else read_field(table, field.name, field.type, record)
+        if value is None and field.required and field.name not in KEPT_IF_OMITTED:
+            table.needed_keys.add(key_of(field.name))
+    return table.needed_keys
 
 
 def _keys_read(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:

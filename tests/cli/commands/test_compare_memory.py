@@ -56,3 +56,15 @@ def test_only_a_steady_reading_after_a_long_gap_is_at_rest(
 ) -> None:
     compare(tmp_path, HEADS, "a,0,steady,4800,4000,", f"a,{second},{phase},2400,2000,")
     assert [row["model_mb"] for row in json.loads(capsys.readouterr().out)["rows"]] == [4800, model_mb]
+
+
+@pytest.mark.parametrize(("label", "compared_count"), [("Total", 2), ("Grand total:", 2), ("-", 3), ("VM3", 3)])
+def test_total_is_left_out_with_a_note(
+    label: str, compared_count: int, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    path = tmp_path / "readings.csv"
+    path.write_text(f"vm,demand_mb,assigned_mb\nVM1,1000,1200\nVM2,2000,2400\n{label},3000,3600\n", encoding="utf-8")
+    assert cli.main(["compare-measured", str(path), "--json"]) == 0
+    output = capsys.readouterr()
+    assert len(json.loads(output.out)["rows"]) == compared_count
+    assert ("line 4 was left out" in output.err) is (compared_count == 2)
