@@ -104,6 +104,8 @@ RECORDED_WEEK = Origin(Source.MEASURED, "a week in the recording")
 WHOLE_WEEKS = (MEASURED_WEEK, RECORDED_WEEK)
 SIZED_FOR_TABLE = Origin(Source.ASSUMED, "as large as the disks need")
 """The size of a volume that was planned for the VMs of a table. Its share in use is part of that plan."""
+SAN_OF_TABLE = Origin(Source.ASSUMED, "a table doesn't have it")
+"""The speed of the storage that was planned for the VMs of a table."""
 
 
 class SharedOrigin(msgspec.Struct, frozen=True, gc=False):
@@ -118,11 +120,11 @@ class SharedOrigin(msgspec.Struct, frozen=True, gc=False):
 
 
 class InputSources(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """The origins of all inputs. Empty for a cluster that wasn't imported."""
+    """The origins of all inputs. Empty for a cluster that wasn't imported. That of a table only has its SAN's speed."""
 
     origins: tuple[SharedOrigin, ...] = ()
 
     @property
     def is_recorded(self) -> bool:
-        """Return whether an import has noted the origins, so that an input can be a guess."""
-        return bool(self.origins)
+        """Return whether an import has noted the origins of all inputs, so that any of them can be a guess."""
+        return any(shared.input is not Input.STORAGE_SPEED for shared in self.origins)

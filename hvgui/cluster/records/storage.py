@@ -206,8 +206,6 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The bytes per second of earlier copies on the real storage, which were measured or entered."""
     timed_jobs: tuple[TimedJob, ...] = ()
     """The oldest first. Each only counts for its own route, and there it beats `copy_speeds` and `odx`."""
-    is_speed_assumed: bool = False
-    """Whether hvgui has made the SAN up for the VMs of a table, and nobody has entered its speed since."""
 
     @property
     def place(self) -> str:

@@ -11,11 +11,13 @@ import msgspec
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
+from hvgui.cluster.records.sources import SAN_OF_TABLE, Input
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.storage_pool import lun_name_of
 from hvgui.cluster.records.vm_settings import CurveKind, Guest, GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import beyond_limits
+from hvgui.cluster.rules.knowledge.sources import with_origin
 from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, format_link_speed, format_rate
@@ -130,8 +132,8 @@ class _PlannedCluster:
         assumed = self._sizing.is_storage_assumed
         volumes = (replace(volume, is_use_estimated=estimated, is_size_assumed=assumed) for volume in record.volumes)
         gaps = FactGaps(self._gaps(), is_recorded=True, is_by_object=True)
-        sans = tuple(replace(san, is_speed_assumed=True) for san in record.sans)
-        return replace(record, volumes=tuple(volumes), sans=sans, gaps=gaps)
+        sources = with_origin(record.sources, Input.STORAGE_SPEED, record.sans, SAN_OF_TABLE)
+        return replace(record, volumes=tuple(volumes), gaps=gaps, sources=sources)
 
     def _vm(self, place: int, vm: ListedVm) -> VirtualMachine:
         owner = self._sizing.owners[place]

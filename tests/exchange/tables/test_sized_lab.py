@@ -8,6 +8,8 @@ import pytest
 
 from hvgui import Lab
 from hvgui.cli import main
+from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.rules.knowledge.facts import source_of
 
 DISK = {"kind": "fixed", "name": "log", "size": "20 GB", "volume": "Volume1"}
 
@@ -42,3 +44,11 @@ def test_earlier_copy_narrows_the_range_and_an_entered_speed_ends_it(lab: Lab) -
     assert narrowed.low_seconds == pytest.approx(100 / 2.6, rel=0.02)
     lab.ask("correct-san-speed", san="SAN1", speed="8 Gbit/s")
     assert lab.forecast("add-disks", vm="SQL01", disks=[DISK]).time_range is None
+
+
+@pytest.mark.thorough
+def test_copy_that_raises_the_bandwidth_makes_no_other_input_a_guess_or_a_fact(lab: Lab) -> None:
+    lab.ask("enter-copy-time", san="SAN1", size="100 GB", took="20 s")
+    cluster = lab.world.cluster
+    assert source_of(cluster, Input.STORAGE_SPEED, cluster.sans[0]) is Source.ESTIMATED
+    assert not cluster.sources.is_recorded

@@ -9,6 +9,8 @@ from msgspec.structs import replace
 
 from hvgui import Lab, RefusedError
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import SAN_OF_TABLE, Input
+from hvgui.cluster.rules.knowledge.sources import with_origin
 from hvgui.cluster.values.ids import SanId
 from hvgui.lab.scenarios.requests import with_present_ids
 from hvgui.lab.scenarios.scenario import read_scenario
@@ -58,6 +60,7 @@ def test_iops_can_be_corrected_alone_unless_the_bandwidth_is_a_guess(lab: Lab) -
     assert lab.world.cluster.sans[before.id] == replace(before, iops=5000)
     with pytest.raises(RefusedError, match="must be between"):
         lab.ask("correct-san-speed", san=before.name)
-    lab.world.cluster.put(replace(before, is_speed_assumed=True))
+    cluster = lab.world.cluster
+    cluster.put(with_origin(cluster.sources, Input.STORAGE_SPEED, cluster.sans.values(), SAN_OF_TABLE))
     with pytest.raises(RefusedError, match="Enter both"):
         lab.ask("correct-san-speed", san=before.name, iops=5000)

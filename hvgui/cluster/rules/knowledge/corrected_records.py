@@ -17,7 +17,7 @@ from hvgui.cluster.records.vm_settings import GuestMemory, Load, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.knowledge.legacy_gaps import with_coded_doubt
-from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve, origin_of, sources_with
+from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve, origin_of, sources_with, with_origin
 from hvgui.cluster.rules.measurements.copy_speeds import MAX_COPIES, speeds_without_odx
 from hvgui.cluster.values.ids import SanId
 
@@ -110,12 +110,13 @@ def with_copy_speeds(record: ClusterRecord, san_id: SanId, speeds: Sequence[floa
     san = replace(before, copy_speeds=(*before.copy_speeds, *speeds)[-MAX_COPIES:])
     origin = origin_of(record, Input.STORAGE_SPEED, before)
     needed = float(round(_BANDWIDTH_PER_COPY_SPEED * median(speeds_without_odx(san))))
-    is_guess = before.is_speed_assumed or (origin is not None and origin.source.is_guess)
-    is_raised = is_guess and not san.is_pool and needed > san.bytes_per_second
+    is_raised = origin is not None and origin.source.is_guess and not san.is_pool and needed > san.bytes_per_second
     if is_raised:
         san = replace(san, bytes_per_second=needed)
     record = replace(record, sans=tuple(san if other.id == san_id else other for other in record.sans))
-    if not is_raised or origin is None:
+    if not is_raised:
         return record
-    estimated = {(Input.STORAGE_SPEED, int(san_id)): Origin(Source.ESTIMATED, "from earlier copies")}
-    return replace(record, sources=sources_with(record, estimated))
+    estimated = Origin(Source.ESTIMATED, "from earlier copies")
+    if not record.sources.is_recorded:
+        return replace(record, sources=with_origin(record.sources, Input.STORAGE_SPEED, (san,), estimated))
+    return replace(record, sources=sources_with(record, {(Input.STORAGE_SPEED, int(san_id)): estimated}))

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, OptionalSetting, RecordFact, Topic
 from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input, Origin, Source
-from hvgui.cluster.records.storage import Lun, San, VirtualDisk, Volume
+from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, topic_source
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
@@ -148,19 +148,12 @@ def _input_source(cluster: Cluster, what: Input, record: object) -> Source:
         record = cluster.sans[record.san]
     if not isinstance(record, Subject) or not has_input(record, what):
         return Source.READ if is_imported(cluster) else Source.ENTERED  # The object has no such value.
-    if _was_made_up_for_table(record):
+    if isinstance(record, Volume) and record.is_size_assumed:
         return Source.ASSUMED
     if isinstance(record, VirtualMachine) and (source := _carried_source(cluster, what, record)):
         return source
     origin = origin_of(cluster, what, record)
     return Source.ENTERED if origin is None else origin.source
-
-
-def _was_made_up_for_table(record: Subject) -> bool:
-    """A lab from a table notes no origins, so its volumes and its SAN say so themselves."""
-    if isinstance(record, San):
-        return record.is_speed_assumed
-    return isinstance(record, Volume) and record.is_size_assumed
 
 
 def _carried_source(cluster: Cluster, what: Input, vm: VirtualMachine) -> Source | None:

@@ -144,7 +144,7 @@ def _file_sizes(cluster: Cluster, record: VirtualMachine | VirtualDisk) -> Sourc
 
 def _has_choice_of_storage(cluster: Cluster) -> bool:
     """Return whether an imported cluster can have ReFS and ODX, which both came with Windows Server 2012."""
-    return bool(cluster.sources.origins and capabilities(cluster.profile).functional_level)
+    return bool(cluster.sources.is_recorded and capabilities(cluster.profile).functional_level)
 
 
 def _file_system(cluster: Cluster, place: Volume | NodeDrive) -> Source:
@@ -168,7 +168,7 @@ def _volume_folder(cluster: Cluster, volume: Volume) -> Source:
     if volume.is_path_assumed:
         return Source.ASSUMED
     origin, _ = imported_origin_and_value(cluster, Input.VOLUME_SIZE, volume.id)
-    if origin is not None or not cluster.sources.origins:
+    if origin is not None or not cluster.sources.is_recorded:
         return _given(cluster)
     # The volume was added in the lab.
     is_in_pool = cluster.sans[cluster.luns[volume.lun].san].is_pool

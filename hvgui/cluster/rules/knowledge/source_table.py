@@ -26,7 +26,7 @@ class SourceGroup(NamedTuple):
 
 def source_table(record: ClusterRecord) -> dict[Input, tuple[SourceGroup, ...]]:
     """Return the groups of each input that some object has, in the order of `Source`. Empty: it wasn't imported."""
-    if not record.sources.origins:
+    if not record.sources.is_recorded:
         return {}
     table = {}
     for what in Input:

@@ -117,7 +117,7 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
             return origin
     if what is Input.HOST_RESERVE and isinstance(subject, Node) and has_assumed_reserve(subject):
         return ASSUMED_HOST_RESERVE
-    if not cluster.sources.origins:
+    if not cluster.sources.is_recorded:
         return None
     is_usual = what is Input.MIGRATION_SPEED and _is_as_released(cluster.profile)
     return ASSUMED_MIGRATION_SPEED if is_usual else ENTERED
@@ -147,7 +147,7 @@ def unchanged_vms(cluster: Cluster, what: Input, vms: Container[VmId]) -> Iterat
 def is_made_in_lab(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM was created after the import. A clone, or a VM that a later reading has found, wasn't."""
     origin, _ = imported_origin_and_value(cluster, Input.DISK_SIZES, subject_of(vm))
-    if origin is not None or not cluster.sources.origins or vm.guest.identity or vm.cloned_from is not None:
+    if origin is not None or not cluster.sources.is_recorded or vm.guest.identity or vm.cloned_from is not None:
         return False
     return not any(vm.id in gap.vms for gap in cluster.gaps.gaps)
 
@@ -156,7 +156,7 @@ def imported_original(cluster: Cluster, vm: VirtualMachine) -> VmId | None:
     """Return the VM of the real cluster that a clone of this VM would go back to, if there is one."""
     if vm.cloned_from is not None:
         return vm.cloned_from
-    if not cluster.sources.origins or is_made_in_lab(cluster, vm):
+    if not cluster.sources.is_recorded or is_made_in_lab(cluster, vm):
         return None
     return vm.id
 

@@ -43,7 +43,6 @@ def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
     if request.bytes_per_second:
         # The user's word replaces what earlier jobs have shown.
         san = replace(san, bytes_per_second=request.bytes_per_second, copy_speeds=(), timed_jobs=())
-        san = replace(san, is_speed_assumed=False)
     _put_with_speed(world, san)
     speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
     world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
