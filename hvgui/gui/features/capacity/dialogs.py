@@ -22,7 +22,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.form_dialog import AnswerPage
-from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity
+from hvgui.gui.widgets.forms.fields import Field, choice, memory_size, number, quantity
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.lab.capacity.report import MAX_GROWTH_PERCENT, CapacityError, check_like, months_text
@@ -97,13 +97,13 @@ def _size_fields(
 ) -> tuple[Sequence[QWidget], Callable[[], NewVmSize]]:
     """Return the fields for the size of a VM, and the function that reads them."""
     size = _USUAL_SIZE if report is None or report.room is None else report.room.size
-    memory = quantity("vm memory", tr("&Memory"), size.memory_bytes, MEMORY, shown=shown)
+    memory = memory_size("vm memory", tr("&Memory"), size.memory_bytes, shown=shown)
     most = cluster.profile.limits.vcpus_per_vm
     vcpus = number("vcpus", tr("&Virtual processors"), size.vcpus, (1, most), shown=shown)
     disks = quantity("disks", tr("&Disks"), size.disk_bytes, SIZE, empty=tr("None"), shown=shown)
 
     def read() -> NewVmSize:
-        entered = NewVmSize(int(memory.value), vcpus.value, int(disks.value))
+        entered = NewVmSize(memory.value, vcpus.value, int(disks.value))
         check_like(cluster, entered)
         return entered
 

@@ -29,6 +29,7 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, ChoiceButtons, choices_of
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE, Measure, QuantityField
 from hvgui.gui.widgets.forms.spin_boxes import DecimalSpinBox, WholeSpinBox
+from hvgui.gui.widgets.forms.vm_memory_field import VmMemoryField
 from hvgui.requests.core.problems import capitalized
 
 T = TypeVar("T")
@@ -97,6 +98,8 @@ class Field(QWidget, Generic[T]):
         if control.sizePolicy().horizontalPolicy() is QSizePolicy.Policy.Fixed:
             row.addStretch(1)
         self._column = vbox(row, self._error_label, margins=0, spacing=3)
+        if isinstance(control, VmMemoryField):
+            self._column.insertWidget(1, control.question)
         self.setLayout(self._column)
         for signal in signals:
             signal.connect(self._emit_changed)
@@ -143,6 +146,8 @@ class Field(QWidget, Generic[T]):
 
     def show_message(self, sentence: str) -> None:
         """Show an error for the value, or clear it."""
+        if isinstance(self.control, VmMemoryField) and self.control.question.text:
+            sentence = ""  # The question stands in its place.
         self._error_label.setText(sentence)
         self._error_label.setVisible(bool(sentence))
 
@@ -178,6 +183,8 @@ class Field(QWidget, Generic[T]):
 def sentence(error: Exception) -> str:
     """Return an error's text as a sentence: capitalized, with a period, and without the middle of a huge word."""
     text = _HUGE_WORD.sub(r"\1…\2", str(error))
+    if text.endswith("?"):
+        return capitalized(text)
     return f"{capitalized(text.rstrip('.'))}."
 
 
@@ -284,8 +291,8 @@ def quantity(
 
 
 def memory_size(name: str, caption: str, value: int, **details: Unpack[FieldOptions]) -> Field[int]:
-    """Create a field for the memory of a VM, in bytes. It shows GB and takes any unit."""
-    line = QuantityField(MEMORY, None, value)
+    """Create a field for the memory of a VM, in bytes. It shows GB, takes any unit, and asks if MB is likely."""
+    line = VmMemoryField(None, value)
     line.setMinimumWidth(_MEMORY_LETTERS * line.fontMetrics().averageCharWidth() + 36)
     return Field(name, caption, line, (lambda: int(line.amount), line.show_amount), (line.textChanged,), **details)
 

@@ -28,7 +28,7 @@ from hvgui.cluster.values.units import (
     parse_duration,
     parse_rate,
 )
-from hvgui.gui.style.number_format import localize_number, normalize_number
+from hvgui.gui.style.number_format import UnclearNumberError, localize_number, normalize_number
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label
 
@@ -110,7 +110,7 @@ def larger_size(size_bytes: int) -> int:
 
 SIZE = Measure(parse_bytes, format_bytes, "100 GB")
 MEMORY = Measure(_memory_bytes, _memory_text, "4 GB")
-"""The memory of a VM or a node. All such fields use it, so that a bare number means the same in each."""
+"""The memory of a VM or a node. A bare number means GB, but `VmMemoryField` asks about a large one."""
 LINK_SPEED = Measure(_link_bytes_per_second, format_link_speed, "1 Gbit/s", has_one_unit=False)
 RATE = Measure(parse_rate, format_rate, "100 MB/s")
 DURATION = Measure(parse_duration, _duration_text, "4 min", has_one_unit=False)
@@ -234,6 +234,15 @@ def complete_text(typed: str, unit: str) -> str:
     """Return what was typed as a `Measure` reads it: a normalized number and a unit. Raises UnclearNumberError."""
     text = normalize_number(typed)
     return f"{text.strip()} {unit}" if _NUMBER.fullmatch(text) else text
+
+
+def bare_number(typed: str) -> float | None:
+    """Return the number that was typed, or None if the text has a unit or isn't a clear number."""
+    try:
+        text = normalize_number(typed)
+    except UnclearNumberError:
+        return None
+    return float(text) if _NUMBER.fullmatch(text) else None
 
 
 def _unit_of(text: str) -> str:

@@ -31,10 +31,10 @@ from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.space.folder_field import FolderField, own_folder_tip
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, text
+from hvgui.gui.widgets.forms.fields import check_box, choice, memory_size, number, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.iso_field import offer_browsing_for_iso
-from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
+from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.host_rating import TargetList, TargetRow, target_row
 from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
@@ -140,7 +140,7 @@ class NewVmForm(JobForm):
         limits = cluster.profile.limits
         self.vcpus = number("new vm processors", tr("&Processors"), 2, (1, limits.vcpus_per_vm), codes=("processors",))
         memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD, self.system.value)
-        self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, MEMORY, codes=("memory",))
+        self.memory = memory_size("new vm memory", tr("&Memory"), memory_bytes, codes=("memory",))
         disk_bytes = _usual_disk_bytes(self.system.value)
         self.disk = quantity("new vm disk", tr("&Disk"), disk_bytes, SIZE, empty=tr("No disk"), codes=("disk-size",))
         yield

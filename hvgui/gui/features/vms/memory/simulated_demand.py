@@ -43,7 +43,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, enable_unless, hbox, push_button, spring, vbox, with_name
 from hvgui.gui.widgets.forms.fields import choice, sentence
 from hvgui.gui.widgets.forms.form_page import form_of
-from hvgui.gui.widgets.forms.quantity_field import MEMORY, QuantityField
+from hvgui.gui.widgets.forms.quantity_field import MEMORY
+from hvgui.gui.widgets.forms.vm_memory_field import VmMemoryField
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 _PAUSE_MS = 350
@@ -97,7 +98,7 @@ class SimulatedDemand(QFrame):
         accessible_name = tr("Memory demand of the guest")
         # Screen readers speak a slider's own number, so it counts MB and not notches.
         self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", f"{accessible_name}, MB")
-        self.amount = with_name(QuantityField(MEMORY, None), "demand", accessible_name)
+        self.amount = with_name(VmMemoryField(None), "demand", accessible_name)
         self.amount.setFixedWidth(26 * self.fontMetrics().averageCharWidth() + 28)
         patterns = {"": tr("None")} | {preset.id: tr(preset.title) for preset in PRESETS}
         self.pattern = choice("demand pattern", tr("Patt&ern"), "", patterns)
@@ -116,9 +117,10 @@ class SimulatedDemand(QFrame):
     def _lay_out(self) -> None:
         self.setLayout(
             vbox(
-                WrappedLabel(tr("Try a demand in the lab"), role="strong"),
+                WrappedLabel(tr("Simulate a demand in the lab"), role="strong"),
                 self.slider,
                 hbox(Label(tr("Demand")), spring(), self.amount),
+                self.amount.question,
                 form_of((self.pattern,)),
                 hbox(self.usual, self.squeeze, spring(), spacing=8),
                 self.note,
@@ -133,7 +135,7 @@ class SimulatedDemand(QFrame):
         """Follow the guest's demand, unless the user is changing it, and update what is available."""
         vm = self._outlook.shown_vm
         why_not = self._context.past_reason
-        for control in (self.slider, self.amount, self.pattern):
+        for control in (self.slider, self.amount, self.amount.question, self.pattern):
             enable_unless(control, why_not)
         is_being_changed = self.slider.isSliderDown() or self._pause.isActive() or self._is_typed
         if not is_being_changed:
@@ -283,7 +285,7 @@ class SimulatedDemand(QFrame):
         self._amount_bytes = None
 
     def _on_typed(self) -> None:
-        if not self._is_typed or not self._outlook.judged_vms:
+        if not self._is_typed or not self._outlook.judged_vms or self.amount.question.text:
             return
         self._mistake = self._why_typed_is_wrong()
         if self._mistake:
