@@ -1,6 +1,7 @@
 """The one way in which the PowerShell of requests is copied: as a block with their guards, which stops at the first.
 
-The block has the functions that its guards need, and its variables and functions end with it.
+The block has the functions that its guards need, and its variables and functions end with it. A comment above
+it lists the commands that change something.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.exchange.runbook.change_summary import change_summary
 from hvgui.exchange.runbook.library import definitions_for, for_host
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
 from hvgui.exchange.runbook.preflight import guards_before_copy
@@ -61,7 +63,8 @@ def copied_steps(planned: Sequence[RunbookStep], cluster: Cluster, values: Mappi
         code, has_modules=is_2012(cluster), is_standalone=cluster.is_standalone, is_desktop=cluster.profile.is_desktop
     )
     typable = (with_typable_literals(line) for line in lines)
-    return qualified(as_block((*map(with_typable_literals, _settings(cluster)), *definitions, *typable)))
+    block = qualified(as_block((*map(with_typable_literals, _settings(cluster)), *definitions, *typable)))
+    return steps(*change_summary(planned), block)
 
 
 def preview_of(requests: Sequence[RequestInLab]) -> tuple[str, bool]:

@@ -13,6 +13,7 @@ from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import commands_of, steps
 
 _BLOCK_START = "& {\n    $ErrorActionPreference = 'Stop'\n"
+_COMMENTED_BLOCK = re.compile(rf"(?:#.*\n)*{re.escape(_BLOCK_START)}")
 _QUOTES = "'\u2018\u2019\u201a\u201b"
 _NOT_CODE = re.compile(
     rf"""
@@ -33,8 +34,8 @@ def statement_count(text: str) -> int:
 
 
 def is_block(text: str) -> bool:
-    """Return whether a text is the result of `as_block`."""
-    return text.startswith(_BLOCK_START)
+    """Return whether a text is the result of `as_block`, with or without lines of comment above it."""
+    return _COMMENTED_BLOCK.match(text) is not None
 
 
 def as_block(lines: Iterable[str]) -> str:
@@ -70,6 +71,11 @@ def with_typable_literals(text: str) -> str:
     A pasted tab completes a word, and typographic quotes and dashes get lost, as PSReadLine's users report.
     """
     return _NOT_CODE.sub(_typable, text)
+
+
+def typable_comment(text: str) -> str:
+    """Return a comment of one line. A question mark replaces what would end it, or what a console takes for a key."""
+    return "# " + "".join(character if _is_typable(character) else "?" for character in text)
 
 
 def _typable(found: re.Match[str]) -> str:
