@@ -254,19 +254,43 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     dialog = _open(qtbot, app, exports / "VM00")
     form = dialog.form
     _says(qtbot, dialog, "will run on")
-    assert not form.restore.isEnabled()
-    assert "VM00 is already in this cluster" in form.restore.toolTip()
+    types = form.import_type.control
+    assert [bool(choice.reason) for choice in types.choices] == [False, True, True]
+    assert "VM00 is already in this cluster" in types.accessibleDescription()
     dialog.bridge.submit(DeleteVm(vm=before.id, delete_files=True))
-    qtbot.waitUntil(form.restore.isEnabled)
-    form.restore.value = True
-    form.duplicates.value = form.then_start.value = False
+    qtbot.waitUntil(lambda: not any(choice.reason for choice in types.choices))
+    form.then_start.value = False
+    qtbot.keyClick(types, Qt.Key.Key_Down)
+    qtbot.waitUntil(lambda: dialog.windowTitle() == "Restore with existing ID")
+    assert [(request.copies, request.machine.guid) for request in form.plan.requests] == [(True, before.guid)]
+    qtbot.keyClick(types, Qt.Key.Key_Down)
     _says(qtbot, dialog, "No files are copied.")
+    qtbot.waitUntil(lambda: dialog.windowTitle() == "Register in place")
+    assert form.copy_in_place.isHidden()
     assert dialog.answer.brief.figures_text == "< 1 s in all"
     assert not any(field.isEnabled() for field in (form.name, form.count, form.generalised))
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
     back = _named(app, "VM00")
     assert (back.guid, back.adapters, sid_of(back)) == (before.guid, before.adapters, sid_of(before))
+    assert dialog.windowTitle() == "Register in place"
+
+
+@pytest.mark.thorough
+def test_copy_is_the_default_and_can_use_its_files_in_place(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
+    dialog = _open(qtbot, furnished(storage_record(_off(2))), exports / "VM00")
+    form = dialog.form
+    _says(qtbot, dialog, "will run on")
+    (copy,) = form.plan.copies
+    assert copy.request.copies
+    form.copy_in_place.value = True
+    _says(qtbot, dialog, "No files are copied.")
+    (copy,) = form.plan.copies
+    assert not copy.request.copies
+    assert copy.vm.guid != copy.original.guid
+    assert dialog.windowTitle() == "Import with new ID"
+    form.source.choose_vm(VmId(2))
+    qtbot.waitUntil(form.import_type.isHidden)
 
 
 @pytest.mark.thorough

@@ -17,6 +17,7 @@ from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.import_vm.identities import IdChange
+from hvgui.gui.features.vms.import_vm.import_types import ImportType
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -165,7 +166,7 @@ def test_export_is_a_folder_whose_restored_vm_keeps_its_ids(qtbot, furnished, tm
     user.dialog.form.source.open(folder)
     assert user.pair.original.is_export
     assert user.changes == [IdChange.COMING] * 3
-    user.dialog.form.restore.value = True
+    user.dialog.form.import_type.value = ImportType.RESTORE
     assert user.changes == [IdChange.KEPT] * 3
 
 

@@ -14,6 +14,7 @@ from hvgui.gui.features.vms.import_vm.answer import answer_of, destination_text,
 from hvgui.gui.features.vms.import_vm.form import ImportForm
 from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
 from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy, list_new_ids
+from hvgui.gui.features.vms.import_vm.import_types import title_of
 from hvgui.gui.features.vms.import_vm.job import CountFix, ImportDraft, ImportJob, NodeFix, PlaceFix
 from hvgui.gui.features.vms.import_vm.screen import GuestScreen, ScreenView, original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
@@ -161,6 +162,7 @@ class ImportDialog(JobDialog[ImportJob]):
         return super().result_caption()._replace(outcome=tuple(list_new_ids(self.job)))
 
     def draw(self) -> None:
+        self.setWindowTitle(title_of(self.job))
         self.graphs.draw()
         if self.job.phase is not JobPhase.DRAFTING:
             self._left_side.show_progress(self.job, self.graphs.shown_copy(), self.graphs.cards.pair)
