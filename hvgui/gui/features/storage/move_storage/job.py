@@ -67,6 +67,24 @@ def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
     return moved
 
 
+def gathering_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
+    """Say that disks which are kept apart will be in one place. Empty if each VM has them in one place already."""
+    spread = [move for move in moves if len(places_of(cluster, cluster.vms[move.vm].disks)) > 1]
+    if not spread:
+        return ""
+    if len(spread) > 1:
+        names = list_names([cluster.vms[move.vm].name for move in spread], _MAX_NAMED_PLACES)
+        return tr("{vms} have disks on several volumes. This gathers the disks of each VM in one place.", vms=names)
+    vm = cluster.vms[spread[0].vm]
+    sources = [place.name_in_sentence(cluster) for place in places_of(cluster, vm.disks)]
+    return tr(
+        "{vm} has disks on {sources}. This gathers all of them on {target}.",
+        vm=vm.name,
+        sources=list_names(sources, _MAX_NAMED_PLACES),
+        target=spread[0].target_place(cluster).name_in_sentence(cluster),
+    )
+
+
 class MoveStorageJob(RequestJob):
     """One storage migration for each VM."""
 
@@ -81,11 +99,13 @@ class MoveStorageJob(RequestJob):
         self.moves: list[MoveStorage] = []
         self.moved = moved_bytes(self.cluster, ())
         """The bytes to move, as they were before the moves began."""
+        self._gathering = ""
 
     def prepare_for(self, draft: Draft) -> None:
         wanted = [move for move in draft.wanted if isinstance(move, MoveStorage)]
         self.moves = [move for move in wanted if move.vm in self.cluster.vms]
         self.moved = moved_bytes(self.cluster, self.moves)
+        self._gathering = gathering_text(self.cluster, self.moves)
 
     @property
     def targets(self) -> list[StoragePlace]:
@@ -155,6 +175,9 @@ class MoveStorageJob(RequestJob):
         is_assumed = self._has_assumed_file or has_assumed_memory
         for place in self.targets[:1]:
             yield from space_figures(self.cluster, place, self._change_of(place), is_assumed=is_assumed)
+
+    def notes(self) -> Iterator[str]:
+        yield self._gathering
 
     def reasons(self) -> Iterator[str]:
         if replaced_bytes := self.moved.replaced.total():
