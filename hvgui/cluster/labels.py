@@ -59,7 +59,7 @@ _LABELS: dict[enum.Enum, str] = {
     LunUse.WITNESS: "the disk witness",
     VolumeState.DIRECT: "online",
     VolumeState.REDIRECTED: "in redirected access mode",
-    VolumeState.MAINTENANCE: "in exclusive access",
+    VolumeState.MAINTENANCE: "in maintenance mode",
     VolumeState.OFFLINE: "offline",
     MoveType.LIVE: "live migration",
     MoveType.QUICK: "quick migration",

@@ -276,7 +276,7 @@ def _volume_state_result(world: World, operation: Operation) -> End | None:
         return None
     wanted = VolumeState.MAINTENANCE if operation.request == "turn-on-maintenance" else VolumeState.OFFLINE
     if volume.state is wanted:
-        where = "in exclusive access" if wanted is VolumeState.MAINTENANCE else "offline"
+        where = "in maintenance mode" if wanted is VolumeState.MAINTENANCE else "offline"
         return TaskState.SUCCEEDED, f"{volume.name} is {where}. Virtual machines on it stay saved until you start them."
     users = users_of(world.cluster, volume.id)
     why = f" because {vm_names(world.cluster, users)} couldn't be saved" if users else ""

@@ -272,7 +272,7 @@ def finish_leaving(world: World) -> None:
             world.log_event("volume-stays", text, Level.ERROR, vm=users[0].id, details=about_volumes(volume))
             continue
         world.cluster.put(replace(volume, state=volume.going, going=None))
-        state_text = "in exclusive access" if volume.going is VolumeState.MAINTENANCE else "offline"
+        state_text = "in maintenance mode" if volume.going is VolumeState.MAINTENANCE else "offline"
         world.log_event("volume-state", f"{volume.name} is {state_text}", details=about_volumes(volume))
 
 

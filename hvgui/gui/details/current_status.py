@@ -565,7 +565,7 @@ def _volume_text(cluster: Cluster, volume: Volume) -> str:
         return tr(_WAIT)
     state = volume_state(cluster, volume)
     if state is VolumeState.MAINTENANCE:
-        return tr("Virtual machines can't use it while it is in exclusive access.")
+        return tr("Virtual machines can't use it while it is in maintenance mode.")
     if state is not VolumeState.REDIRECTED:
         return tr(_UNAVAILABLE)
     redirected = [

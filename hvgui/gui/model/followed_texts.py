@@ -67,7 +67,7 @@ FOLLOWED_TEXTS = {
     ),
     "the lab is busy or was closed": "hvgui is busy or has disconnected",
     # What leads to a lab
-    "Try in the lab": _REHEARSE,
+    "Simulate in the lab": _REHEARSE,
     "{fix}": "Rehearse: {fix}",
     "Applies this option to the lab. One Undo takes it back.": (
         "Opens a lab of this moment in its own window, and applies this option there."

@@ -119,7 +119,7 @@ _VM_PAGES = (
     ListedPage(
         "failover",
         "Failover",
-        ("Properties", "priority", "preferred owners", "failback", "Make highly available"),
+        ("Properties", "priority", "preferred owners", "failback"),
         page_class="vm_pages.failover_page:FailoverPage",
         needs_cluster=True,
         icon="heartbeat",
@@ -293,15 +293,7 @@ _VOLUME_PAGES = (
     ListedPage(
         "access",
         "Access",
-        (
-            "Turn on redirected access",
-            "Turn off redirected access",
-            "exclusive access",
-            "End maintenance mode",
-            "Take this resource offline",
-            "Bring this resource online",
-            "Move coordinator",
-        ),
+        ("direct access",),
         page_class="storage_pages:VolumeAccessPage",
         icon=Kind.VOLUME.icon,
     ),

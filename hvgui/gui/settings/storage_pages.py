@@ -45,10 +45,7 @@ from hvgui.requests.storage.shared_volumes import (
 _STATES = {
     VolumeState.DIRECT: ("&Direct access", "Each node uses its own storage path."),
     VolumeState.REDIRECTED: ("&Redirected access", "Nodes access the volume through the coordinator."),
-    VolumeState.MAINTENANCE: (
-        "&Exclusive access",
-        "For tools such as chkdsk, without VMs. Windows calls this maintenance mode.",
-    ),
+    VolumeState.MAINTENANCE: ("&Maintenance mode", "For tools such as chkdsk, without VMs."),
     VolumeState.OFFLINE: ("&Offline", "No node can access the volume."),
 }
 _BEGINS: dict[VolumeState, type[VolumeRequest]] = {

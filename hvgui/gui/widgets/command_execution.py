@@ -10,7 +10,7 @@ from hvgui.gui.commands.lazy_dialogs import OpenMode, import_named, open_in_step
 from hvgui.gui.commands.planning import Planning, requests_for
 from hvgui.gui.model.labels.consequences import stops_nodes
 from hvgui.requests.core.problems import is_unknown
-from hvgui.requests.findings.damage import does_damage
+from hvgui.requests.findings.damage import cuts_off_disks, does_damage
 
 
 def carry_out(command: Command, context: CommandContext, *, starts_clock: bool = False) -> Iterator[None]:
@@ -24,7 +24,7 @@ def carry_out(command: Command, context: CommandContext, *, starts_clock: bool =
         yield
     plan = planning.plan
     requests = tuple(request for request, _ in plan.going)
-    is_harmful = any(map(does_damage, plan.warnings))
+    is_harmful = any(does_damage(warning) or cuts_off_disks(warning) for warning in plan.warnings)
     always_asks = command.asks or context.is_following
     is_unsure = any(map(is_unknown, plan.warnings))
     has_caveats = bool(plan.staying) or is_harmful or is_unsure

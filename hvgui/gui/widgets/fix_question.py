@@ -15,7 +15,7 @@ def fix_question(fix: HealthFix, parent: QWidget) -> QuestionDialog:
     """Return the dialog that asks before a fix that rests on a guess or gives something up."""
     verb = escape_mnemonic(fix.label.removesuffix("..."))
     question = QuestionDialog(
-        parent, fix.question, name="confirm fix", verb=verb, title=tr("Try the fix"), note=fix.advice
+        parent, fix.question, name="confirm fix", verb=verb, title=tr("Simulate the fix"), note=fix.advice
     )
     question.answer.show_sentence(tr("This changes only the lab, and you can undo it."), Rating.IN_PROGRESS)
     return question

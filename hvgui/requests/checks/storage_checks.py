@@ -238,7 +238,7 @@ def lost_disk(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> str:
         if volume.state is VolumeState.OFFLINE:
             return f"{volume.name} is offline"
         if volume.state is VolumeState.MAINTENANCE:
-            return f"{volume.name} is in exclusive access"
+            return f"{volume.name} is in maintenance mode"
         return _lost_lun(cluster, node, volume.lun, volume.name)
     if disk.lun is not None:
         return _lost_lun(cluster, node, disk.lun, cluster.luns[disk.lun].name)

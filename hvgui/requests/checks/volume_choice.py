@@ -350,7 +350,7 @@ def _why_no_access(cluster: Cluster, place: StoragePlace, node: NodeId | None) -
 
 def _why_no_volume_access(cluster: Cluster, volume: Volume, node: NodeId | None) -> str:
     if volume.state is VolumeState.MAINTENANCE:
-        return f"{volume.name} is in exclusive access."
+        return f"{volume.name} is in maintenance mode."
     if volume.state is VolumeState.OFFLINE or has_failed(cluster, volume):
         return f"{volume.name} is offline."
     if node in cluster.nodes and not volume_access(cluster, node, volume).is_there:

@@ -11,3 +11,8 @@ from hvgui.requests.core.problems import Problem
 def does_damage(problem: Problem) -> bool:
     """Return whether a warning says that the request would harm something, or has failed on the real cluster."""
     return problem.cause in CHECK_OF_KIND or problem.code in (WRITES_TO_PARENT, FAILED_WHEN_READ)
+
+
+def cuts_off_disks(problem: Problem) -> bool:
+    """Return whether a warning says that running VMs would lose a disk."""
+    return problem.code in ("vms-stop", "shared-disks-lost")

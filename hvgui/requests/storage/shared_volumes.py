@@ -483,7 +483,7 @@ def _save_command(cluster: Cluster, vm: VmId) -> str:
 class TurnOnMaintenance(LeaveRequest, frozen=True, tag="turn-on-maintenance"):
     """Turn on maintenance mode for a volume, for tools that need exclusive access such as `chkdsk /f`."""
 
-    title_text = "Turn on exclusive access for {volume}"
+    title_text = "Turn on maintenance mode for {volume}"
     cmdlet = "Suspend-ClusterResource -Force"
 
 
@@ -492,13 +492,13 @@ class TurnOffMaintenance(VolumeRequest, frozen=True, tag="turn-off-maintenance")
 
     needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VOLUME_STATES: ("not-in-maintenance",)}
-    title_text = "Turn off exclusive access for {volume}"
+    title_text = "Turn off maintenance mode for {volume}"
     cmdlet = "Resume-ClusterResource"
 
     def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
         if volume.state is VolumeState.MAINTENANCE:
             return ()
-        return (Problem("not-in-maintenance", f"Exclusive access is already off for {volume.name}."),)
+        return (Problem("not-in-maintenance", f"Maintenance mode is already off for {volume.name}."),)
 
 
 class TakeVolumeOffline(LeaveRequest, frozen=True, tag="take-volume-offline"):

@@ -21,7 +21,7 @@ from hvgui.requests.findings.volumes import full_volume
 from hvgui.requests.findings.witness import failed_witness, witness_disk
 
 _RESTORE_STORAGE = "Restore the storage and the paths to it."
-_VOLUME_WORDS = {VolumeState.REDIRECTED: "in redirected access", VolumeState.MAINTENANCE: "in exclusive access"}
+_VOLUME_WORDS = {VolumeState.REDIRECTED: "in redirected access", VolumeState.MAINTENANCE: "in maintenance mode"}
 
 
 def fullness(volume: Volume) -> Rating:

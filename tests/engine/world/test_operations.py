@@ -160,7 +160,7 @@ def test_volume_goes_into_maintenance_once_its_vms_are_saved() -> None:
     assert leave().state is TaskState.RUNNING
     lab.until(60.0)
     assert leave().state is TaskState.SUCCEEDED
-    assert leave().message == "Volume1 is in exclusive access. Virtual machines on it stay saved until you start them."
+    assert leave().message == "Volume1 is in maintenance mode. Virtual machines on it stay saved until you start them."
 
 
 def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:

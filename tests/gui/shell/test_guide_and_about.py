@@ -125,7 +125,7 @@ _BUTTONS = {
         "Save anonymized...",
         "Save report as...",
         "Automatic balancing...",
-        "Try in the lab...",
+        "Simulate in the lab...",
         "More...",
         "Change the question...",
         "Choose columns...",

@@ -35,6 +35,7 @@ from hvgui.gui.shell.menus.menu_layout import (
     FirstOf,
     Layout,
     LayoutEntry,
+    OnlyFor,
     PageEntry,
     Submenu,
 )
@@ -47,7 +48,7 @@ from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.shipped import shipped_file
 from tests.harness.window.mock_session import MockSession
 
-_ELSEWHERE = {"view.menu", "file.save", "vm.quick-migrate"}  # two keys, and an option of Migrate
+_ELSEWHERE = {"view.menu", "file.save", "vm.show-snapshots"}  # two keys, and a tab
 """Commands that aren't in any menu because they are offered elsewhere."""
 _CLUSTER, _VOLUME = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0)
 
@@ -58,7 +59,7 @@ def commands_in(layout: Layout) -> Iterator[str]:
             yield from commands_in(entry.entries)
         elif isinstance(entry, (FirstOf, DuringJob)):
             yield from entry.commands
-        elif isinstance(entry, PageEntry):
+        elif isinstance(entry, PageEntry | OnlyFor):
             yield entry.command
         elif entry != LINE:
             yield entry
@@ -135,7 +136,7 @@ def test_every_command_has_a_menu_location() -> None:
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
         "[Live migrate...] [Add disk...] [Import with new ID...] [Dynamic Memory...] / "
-        "[Power] [Checkpoint] [Storage] [Simulate] [Manage] / [Settings...]"
+        "[Power] [Checkpoint] [Storage] [Move] [Manage] / [Settings...]"
     ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
     assert _outline(_menu(window, node_ref(0))) == (
         "[Drain...] [Resume and fail roles back...] [What if it fails] / "
@@ -326,7 +327,7 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
         "Optimize Cluster": "cluster.balance",
         "Install an unsigned driver": "node.settings#misconfiguration",
         "Cancel disk expansion": "task.cancel",
-        "Turn on redirected access": "volume.settings#access",
+        "Turn on redirected access": "volume.redirect-on",
     }.items():
         model.search(typed)
         first = model.entry(0)
@@ -369,3 +370,10 @@ def test_long_submenu_ends_with_an_entry_that_lists_all(window: MainWindow) -> N
 
 def test_one_menu_of_the_bar_has_import() -> None:
     assert sum("file.import-vm" in commands_in(layout) for layout in MENU_BAR.values()) == 1
+
+
+def test_nothing_below_simulate_leaves_the_lab_unchanged() -> None:
+    submenus = (entry for layout in CONTEXT_MENUS.values() for entry in layout if isinstance(entry, Submenu))
+    listed = {one for submenu in submenus if submenu.title == "Simulate" for one in commands_in(submenu.entries)}
+    assert "failure.simulate" in listed
+    assert [one for one in listed if not BY_ID[one].changes_lab] == []

@@ -338,7 +338,7 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
     "storage.csv-settings": (
         node_fault("different system drive letters", system_drive="D:"),
         volume_fault("in redirected access", lambda volume: replace(volume, state=VolumeState.REDIRECTED)),
-        volume_fault("in exclusive access", lambda volume: replace(volume, state=VolumeState.MAINTENANCE)),
+        volume_fault("in maintenance mode", lambda volume: replace(volume, state=VolumeState.MAINTENANCE)),
         node_fault("coordinator", node=0, state=NodeState.DOWN),
     ),
     "storage.csv-networks": (links_fault("over any cluster network", of_last(lambda link: replace(link, up=False))),),

@@ -316,7 +316,7 @@ def test_failures_of_a_path_a_lun_and_a_san() -> None:
 
 
 @pytest.mark.parametrize(
-    ("state", "words"), [(VolumeState.REDIRECTED, "redirected access"), (VolumeState.MAINTENANCE, "exclusive access")]
+    ("state", "words"), [(VolumeState.REDIRECTED, "redirected access"), (VolumeState.MAINTENANCE, "maintenance mode")]
 )
 def test_volume_in_another_mode_is_a_warning(state: VolumeState, words: str) -> None:
     cluster = cluster_of()

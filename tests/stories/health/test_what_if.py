@@ -88,7 +88,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     assert not card.isVisible() and not page.list.isVisible()
     assert _answer(qtbot, panel).startswith("If HV01 fails, a rule is broken. The VMs restart, but DC01 and DC02 run")
     assert panel.answer.brief.rating is card.card.rating
-    assert panel.next_step.text() == "Try in the lab..."
+    assert panel.next_step.text() == "Simulate in the lab..."
     assert cut_texts(app.window) == []
     assert panel.shown is not None
     cards = panel.picture.nodes.cards.placed.picture.cards

@@ -179,7 +179,7 @@ def _make_unavailable(world: World, request: LeaveRequest, state: VolumeState) -
     volume = world.cluster.volumes[request.volume]
     world.cluster.put(replace(volume, going=state))
     world.pending.storage_changed(volume.lun)
-    change = "is changing to exclusive access" if state is VolumeState.MAINTENANCE else "is being taken offline"
+    change = "is entering maintenance mode" if state is VolumeState.MAINTENANCE else "is being taken offline"
     world.log_event("volume-leaves", f"{volume.name} {change}", details=about_volumes(volume))
     for vm in users_of(world.cluster, volume.id):
         if world.cluster.vms[vm].state in (VmState.RUNNING, VmState.PAUSED):

@@ -117,10 +117,10 @@ class OptionsTable(QTreeWidget):
         """Enable the links of the options that can be tried."""
         for link, option in zip(self.links, options, strict=True):
             # The view shows each widget that it has, so the row without a change gets an empty one.
-            link.setText("" if option.wish is None else tr("Try in the lab"))
+            link.setText("" if option.wish is None else tr("Simulate in the lab"))
             tip = tr("Applies this option to the lab. One Undo takes it back.")
             enable_unless(link, why_unchangeable or _why_not_tried(option), tip)
-            link.setAccessibleName(tr("Try in the lab: {title}", title=option.title))
+            link.setAccessibleName(tr("Simulate in the lab: {title}", title=option.title))
             link.setAccessibleDescription(link.toolTip())
 
     def _make_rows(self, count: int) -> None:
@@ -180,7 +180,7 @@ class OptionsTable(QTreeWidget):
         # The columns must not move when the nights arrive.
         longest_night = max(metrics.horizontalAdvance(text) for text in (tr("calculating..."), "10 h 00 min"))
         widths[NIGHT_COLUMN] = max(widths[NIGHT_COLUMN], longest_night + 3 * _CELL_PADDING)
-        widths.append(metrics.horizontalAdvance(tr("Try in the lab")) + 3 * _CELL_PADDING)
+        widths.append(metrics.horizontalAdvance(tr("Simulate in the lab")) + 3 * _CELL_PADDING)
         titles = (item.text(0) for row in range(self.topLevelItemCount()) if (item := self.topLevelItem(row)))
         longest_title = max(map(metrics.horizontalAdvance, titles), default=0)
         narrowest_title = metrics.horizontalAdvance("n" * _MIN_TITLE_LETTERS)

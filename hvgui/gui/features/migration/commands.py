@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from hvgui.gui.features.migration.migrate.job import MigrateJob
     from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
 
+_SHUT_DOWN_AND_MOVE = "Shut down and move..."
 _COMPATIBILITY = CommandPage("compatibility", "Restart for older processors")
 _OPEN_COMPATIBILITY = opens(
     "features.migration.processor_compatibility.dialog:compatibility_dialog", the_vm, place=OpenMode.BESIDE
@@ -75,12 +76,20 @@ def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Clust
 
 
 def _live_or_quick(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """No menu has Quick migrate, so Migrate also opens for a VM that can only move that way."""
+    """The dialog offers both, so it also opens for a VM that can only be quick migrated."""
     if cluster.is_standalone:
         yield ""  # It leads to Try it as a cluster.
         return
     yield from _to_any_node(LiveMigrate, cluster, ref)
     yield from _to_any_node(QuickMigrate, cluster, ref)
+
+
+def _offline_move_title(context: CommandContext) -> str:
+    """Return the title of the offline move, which has nothing to shut down if the VM is off or saved."""
+    vm = context.cluster.vms.get(context.one_vm) if context.one_vm is not None else None
+    if vm is not None and not vm.state.holds_memory:
+        return tr("Move to another node...")
+    return tr(_SHUT_DOWN_AND_MOVE)
 
 
 COMMANDS = (
@@ -109,13 +118,14 @@ COMMANDS = (
     ),
     Command(
         "vm.move",
-        "Move...",
+        _SHUT_DOWN_AND_MOVE,
         VM_MENU,
         VM,
         "arrow-move-right",
         run=partial(_ask, TaskKind.MOVE),
         objections=partial(_to_any_node, MoveVm),
-        explanation="Takes the VM offline and brings it online on another node.",
+        explanation="Moves the VM while it's offline. A running VM is shut down, and started on the other node.",
+        naming=_offline_move_title,
         needs_cluster=True,
     ),
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -23,8 +24,15 @@ from hvgui.requests.storage.sans import (
 )
 from hvgui.requests.storage.shared_volumes import (
     AddFileShare,
+    BringVolumeOnline,
     EnableSharedVolumes,
+    MoveCoordinator,
     RemoveSharedVolume,
+    TakeVolumeOffline,
+    TurnOffMaintenance,
+    TurnOffRedirectedAccess,
+    TurnOnMaintenance,
+    TurnOnRedirectedAccess,
     VolumeRequest,
 )
 
@@ -107,6 +115,91 @@ def _no_san(context: CommandContext) -> str:
     return "" if context.cluster.sans else tr("This cluster has no storage system.")
 
 
+def _objections_to_new_coordinator(cluster: Cluster, ref: Ref) -> Iterator[str]:
+    """Yield the objection to each of the other nodes as the coordinator."""
+    volume = cluster.volumes.get(VolumeId(ref.number))
+    others = [node for node in cluster.nodes if volume is None or node != volume.coordinator]
+    if not others:
+        yield tr("This cluster has no other node.")
+    for node in others:
+        yield first_refusal(MoveCoordinator(VolumeId(ref.number), node), cluster)
+
+
+def _access_command(
+    command_id: str, title: str, icon: str, kind: type[VolumeRequest], explanation: str, *, asks: bool = False
+) -> Command:
+    return Command(
+        command_id,
+        title,
+        STORAGE_MENU,
+        VOLUME,
+        icon,
+        request=partial(_volume, kind),
+        asks=asks,
+        explanation=explanation,
+        needs_cluster=True,
+    )
+
+
+_ACCESS_COMMANDS = (
+    Command(
+        "volume.move-coordinator",
+        "Move coordinator...",
+        STORAGE_MENU,
+        VOLUME,
+        "arrow-move-right",
+        run=lambda context: context.window.open_settings(context.chosen(VOLUME), "access"),
+        objections=_objections_to_new_coordinator,
+        explanation="Lets you select another owner node for the volume. Its virtual machines keep running.",
+        needs_cluster=True,
+    ),
+    _access_command(
+        "volume.take-offline",
+        "Take offline",
+        "plug-off",
+        TakeVolumeOffline,
+        "Saves the virtual machines on the volume. No node can then access it.",
+        asks=True,
+    ),
+    _access_command(
+        "volume.bring-online",
+        "Bring online",
+        "plug-connected",
+        BringVolumeOnline,
+        "Lets the nodes access the volume again. Saved virtual machines stay saved.",
+    ),
+    _access_command(
+        "volume.redirect-on",
+        "Turn on redirected access",
+        "arrows-split-2",
+        TurnOnRedirectedAccess,
+        "Sends the disk traffic of all nodes through the coordinator, which is slower.",
+    ),
+    _access_command(
+        "volume.redirect-off",
+        "Turn off redirected access",
+        "arrows-split-2",
+        TurnOffRedirectedAccess,
+        "Lets each node use its own storage path again.",
+    ),
+    _access_command(
+        "volume.maintenance-on",
+        "Turn on maintenance mode",
+        "tool",
+        TurnOnMaintenance,
+        "Saves the virtual machines on the volume, so that tools such as chkdsk can work on it.",
+        asks=True,
+    ),
+    _access_command(
+        "volume.maintenance-off",
+        "Turn off maintenance mode",
+        "tool",
+        TurnOffMaintenance,
+        "Lets virtual machines use the volume again. Saved ones stay saved.",
+    ),
+)
+"""What the page Access of a volume's Settings changes, with the same requests."""
+
 COMMANDS = (
     Command(
         "csv.enable",
@@ -153,6 +246,7 @@ COMMANDS = (
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Proposes storage migrations that free space on the volume, with a forecast.",
     ),
+    *_ACCESS_COMMANDS,
     Command(
         "volume.remove",
         "Remove from Cluster Shared Volumes",

@@ -17,7 +17,7 @@ OTHER_OPERATIONS = {
     "power-on-node": "Power on",
     "start-cluster-service": "Start Cluster Service",
     "force-quorum": "Force Cluster Start",
-    "turn-on-maintenance": "Turn on exclusive access",
+    "turn-on-maintenance": "Turn on maintenance mode",
     "take-volume-offline": "Take offline",
     "move-coordinator": "Move coordinator",
     "move-lun": "Move LUN",

@@ -32,7 +32,7 @@ _State = tuple[str, Rating]
 _VOLUME_STATES = {
     VolumeState.DIRECT: ("Online", Rating.GOOD),
     VolumeState.REDIRECTED: ("Redirected", Rating.WARNING),
-    VolumeState.MAINTENANCE: ("Exclusive access", Rating.WARNING),
+    VolumeState.MAINTENANCE: ("Maintenance mode", Rating.WARNING),
     VolumeState.OFFLINE: ("Offline", Rating.BAD),
 }
 
@@ -105,7 +105,7 @@ def _find_volume_look(cluster: Cluster, volume: Volume) -> Look:
 
 def _volume_state(cluster: Cluster, volume: Volume) -> _State:
     if volume.going is VolumeState.MAINTENANCE:
-        return tr("Turning on exclusive access"), Rating.WARNING
+        return tr("Turning on maintenance mode"), Rating.WARNING
     if volume.going is not None:
         return tr("Taking offline"), Rating.WARNING
     if volume.moving_to is not None:

@@ -48,6 +48,7 @@ COMMANDS: tuple[Command, ...] = (
     *machine_commands.COMMANDS,
     *vm_commands.NAME_COMMANDS,
     *folder_commands.VM_COMMANDS,
+    *failover_commands.VM_COMMANDS,
     *vm_commands.RELEASE_COMMANDS,
     *vm_commands.DELETE_COMMANDS,
     *capacity_commands.VM_COMMANDS,

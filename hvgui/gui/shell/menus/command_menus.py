@@ -2,7 +2,7 @@
 
 An entry keeps its place whatever the state of its object, because the hand remembers it. So an unavailable entry is
 gray instead of missing, and reasons come after the last entry. An obvious reason is only a tooltip. The
-exception is a running job, whose entries come and go with it.
+exceptions are the entries of a running job, and those that are `OnlyFor` some objects.
 
 Of a pair of opposite commands, only the relevant one is offered. If neither is available, the object's state determines
 which one is shown with its reason.
@@ -20,7 +20,9 @@ from PySide6.QtWidgets import QMenu, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.values.ids import VolumeId
 from hvgui.gui.commands.availability import missing_feature_reason
 from hvgui.gui.commands.command import ONLY_IN_A_LAB, Command, MenuEntry, chosen
 from hvgui.gui.model.cancellations import cancellation_of
@@ -33,6 +35,7 @@ from hvgui.gui.shell.menus.menu_layout import (
     FirstOf,
     Layout,
     LayoutEntry,
+    OnlyFor,
     PageEntry,
     Submenu,
     as_shown,
@@ -65,6 +68,9 @@ OPPOSITES: dict[str, str] = {
     "node.power-on": "node.shut-down",
     "node.add": "node.evict",
     "node.storage-maintenance-off": "node.storage-maintenance-on",
+    "volume.bring-online": "volume.take-offline",
+    "volume.redirect-off": "volume.redirect-on",
+    "volume.maintenance-off": "volume.maintenance-on",
 }
 """Commands that reverse another one."""
 _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
@@ -79,6 +85,13 @@ _IS_IN_STATE_TO_END: dict[str, Callable[[Cluster, Ref], bool]] = {
     "node.power-on": lambda cluster, ref: not cluster.nodes[ref.node].has_power,
 }
 """Returns whether an object is in the state that the command ends."""
+
+_ENDED_VOLUME_STATES = {
+    "volume.bring-online": VolumeState.OFFLINE,
+    "volume.redirect-off": VolumeState.REDIRECTED,
+    "volume.maintenance-off": VolumeState.MAINTENANCE,
+}
+"""The state that each command ends. It alone decides, because a volume whose state wasn't read allows all commands."""
 
 
 class ChoiceAction(QAction):
@@ -216,7 +229,9 @@ class LaidOutMenu(CommandMenu):
             if not _has_running_job(self._registry.context):
                 return ()
             return tuple(BY_ID[command_id] for command_id in entry.commands)
-        if isinstance(entry, PageEntry) or entry == LINE:
+        if isinstance(entry, OnlyFor) and entry.suits_selection(self._registry.context):
+            entry = entry.command
+        if isinstance(entry, PageEntry | OnlyFor) or entry == LINE:
             return ()
         return offered(entry, self._registry.context, checker)
 
@@ -295,6 +310,9 @@ def _has_running_job(context: CommandContext) -> bool:
 
 def is_relevant(command: str, opposite: str, context: CommandContext, checker: AvailabilityChecker) -> bool:
     """Return whether the reversing command of a pair is the relevant one for the selection."""
+    if command in _ENDED_VOLUME_STATES:
+        volumes = (context.cluster.volumes.get(VolumeId(ref.number)) for ref in chosen(BY_ID[command], context))
+        return any(volume is not None and volume.state is _ENDED_VOLUME_STATES[command] for volume in volumes)
     if checker.availability(BY_ID[command]).enabled:
         return True
     if checker.availability(BY_ID[opposite]).enabled:

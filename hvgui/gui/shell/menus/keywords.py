@@ -1,4 +1,4 @@
-"""The words that the command palette finds commands by, apart from their titles."""
+"""The words that the command palette finds commands by, apart from their titles and `microsoft_words.py`."""
 
 from __future__ import annotations
 
@@ -9,14 +9,21 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     ),
     "vm.quick-migrate": ("move", "quick migration", "ARP"),
     "vm.show-job": ("Show migration graph", "job", "background"),
-    "vm.move": ("cold migration",),
+    "vm.move": ("move", "Move to another node", "cold migration", "offline move"),
+    "vm.configure-role": ("Make highly available", "high availability", "cluster a VM"),
     "vm.add-disk": ("hot add", "hot plug", "new disk", "VHDX", "pass-through"),
     "disk.remove": ("hot remove",),
     "vm.expand-disk": ("resize disk", "grow", "enlarge"),
     "volume.extend": ("extend volume", "extend LUN", "resize volume", "grow", "enlarge"),
     "pool.add-drives": ("scale up", "rebalance pool"),
-    "vm.memory": ("dynamic memory", "balloon", "ballooning", "RAM", "overcommit", "change memory"),
-    "file.import-vm": ("new ID", "clone", "duplicate", "copy VM", "import virtual machine", "OVF", "OVA"),
+    "vm.memory": (
+        *("dynamic memory", "balloon", "ballooning", "RAM", "overcommit", "change memory"),
+        *("Simulate a demand in the lab", "Try a demand in the lab"),
+    ),
+    "file.import-vm": (
+        *("new ID", "clone", "duplicate", "copy VM", "OVF", "OVA"),
+        *("Restore with existing ID", "Register in place", "Restore it with its own ID", "Duplicate all files"),
+    ),
     "vm.move-storage": ("Storage vMotion", "storage migration"),
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
     "vm.merge-snapshots": ("Merge snapshots now", "delete checkpoint"),
@@ -40,12 +47,15 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
         *("rolling maintenance", "rolling upgrade", "upgrade nodes", "patch", "patching", "Windows Update"),
         *("Cluster-Aware Updating", "CAU"),
     ),
-    "cluster.what-if": ("N-1",),
+    "cluster.what-if": ("N-1", "Try in the lab", "Simulate in the lab"),
     "cluster.incident-report": ("postmortem", "ticket"),
-    "cluster.capacity": ("capacity", "growth", "room", "runway", "oversized", "right-size", "budget", "licenses"),
+    "cluster.capacity": (
+        *("capacity", "growth", "room", "runway", "oversized", "right-size", "budget", "licenses"),
+        *("Simulate in the lab", "Try in the lab"),
+    ),
     "time.skip": ("fast forward",),
     "csv.enable": ("CSV",),
-    "cluster.health": ("health", "problems", "risks", "findings", "best practices"),
+    "cluster.health": ("health", "problems", "risks", "findings", "best practices", "Try the fix", "Simulate the fix"),
     "cluster.add-node": ("add server", "add host", "join", "expand", "scale out"),
     "host.try-as-cluster": ("add node", "add server", "add host", "failover"),
     "new-vm.create": ("create VM", "new VM", "add VM"),
@@ -64,6 +74,11 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
         *("Cancel disk expansion", "Cancel import or copy"),
     ),
     "volume.move-off": ("full volume", "free space", "empty volume"),
+    "volume.move-coordinator": ("owner node", "move CSV"),
+    "volume.take-offline": ("Take this resource offline",),
+    "volume.bring-online": ("Bring this resource online",),
+    "volume.maintenance-on": ("exclusive access", "Turn on exclusive access", "chkdsk"),
+    "volume.maintenance-off": ("Turn off exclusive access", "End maintenance mode"),
     "csv.add": ("Add to Cluster Shared Volumes",),
     "folder.change": ("Rename or move folder", "Change saved search"),
     "folder.delete": ("Delete folder", "Delete saved search"),

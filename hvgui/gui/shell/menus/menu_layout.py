@@ -34,6 +34,13 @@ class FirstOf(msgspec.Struct, frozen=True):
     commands: tuple[str, ...]
 
 
+class OnlyFor(msgspec.Struct, frozen=True):
+    """An entry that only appears for the few objects that need it."""
+
+    command: str
+    suits_selection: Callable[[CommandContext], bool]
+
+
 class DuringJob(msgspec.Struct, frozen=True):
     """Entries that only appear while a selected VM has a running job."""
 
@@ -55,7 +62,7 @@ class PageEntry(msgspec.Struct, frozen=True):
     """Whether the entry is disabled on a followed cluster."""
 
 
-LayoutEntry = str | Submenu | FirstOf | DuringJob | PageEntry
+LayoutEntry = str | Submenu | FirstOf | OnlyFor | DuringJob | PageEntry
 Layout = tuple[LayoutEntry, ...]
 """IDs of commands, separators and submenus, from the top."""
 
@@ -65,15 +72,23 @@ def _submenu(title: str, icon: str, *entries: str | FirstOf) -> Submenu:
 
 
 def _simulate(*entries: str | PageEntry) -> Submenu:
+    """Return the submenu of what changes the lab. Comparisons never do, so they don't belong here."""
     return Submenu("Simulate", "bolt", entries)
 
 
-def _manage(*entries: str) -> Submenu:
+def _manage(*entries: str | OnlyFor | PageEntry) -> Submenu:
     return Submenu("Manage", "tool", entries)
 
 
 def _is_one_node(context: CommandContext) -> bool:
     return len(context.chosen(frozenset({Kind.NODE}))) == 1
+
+
+def _has_unclustered_vm(context: CommandContext) -> bool:
+    if not context.has_lab:
+        return False
+    records = (context.cluster.vms.get(vm) for vm in context.vms())
+    return any(vm is not None and not vm.highly_available for vm in records)
 
 
 _OVERLOAD = PageEntry(
@@ -90,6 +105,7 @@ _SLAT = PageEntry("cluster.compare", "slat", "cpu")
 _ENLIGHTENMENT = PageEntry("cluster.compare", "enlightenment", "plug-connected", has_both_kinds_of_devices)
 _NEW_VMS = ("new-vm.create", "file.import-vm")
 _NEW_STORAGE = ("pool.new-volume", "csv.enable", "csv.add")
+_VOLUME_ACCESS = ("volume.move-coordinator", "volume.take-offline", "volume.redirect-on", "volume.maintenance-on")
 
 _VM: Layout = (
     *("vm.connect", LINE),
@@ -98,7 +114,7 @@ _VM: Layout = (
     _submenu(
         "Power",
         "power",
-        *("vm.shut-down", "vm.start-on", "vm.save", "vm.pause", "vm.move", LINE),
+        *("vm.shut-down", "vm.start-on", "vm.save", "vm.pause", LINE),
         *("vm.force-shut-down", "vm.turn-off", "vm.reset", "vm.delete-saved-state"),
     ),
     "vm.snapshot",
@@ -108,16 +124,17 @@ _VM: Layout = (
         *("vm.move-storage", "vm.expand-disk", "vm.disk-management", LINE),
         *("vm.revert", "vm.merge-snapshots", LINE, "vm.export"),
     ),
-    _simulate("vm.more-like", "cluster.compare", _ENLIGHTENMENT),
+    _submenu("Move", "arrow-move-right", "vm.live-migrate-ask", "vm.quick-migrate", "vm.move-storage", "vm.move"),
     _manage(
-        *("vm.rename", "vm.folder", LINE),
+        *("vm.rename", "vm.folder", OnlyFor("vm.configure-role", _has_unclustered_vm), LINE),
+        *("vm.more-like", "cluster.compare", _ENLIGHTENMENT, LINE),
         *("vm.update-version", "vm.generalise", LINE, "vm.delete"),
     ),
     *(LINE, "vm.settings"),
 )
 _NODE: Layout = (
     *("node.drain", "node.fail-back", "cluster.what-if", LINE, *_NEW_VMS, LINE),
-    _simulate(*_FAILURE, _OVERLOAD, LINE, "cluster.compare", _SLAT),
+    _simulate(*_FAILURE, _OVERLOAD),
     _submenu(
         "Cluster service",
         Kind.NODE.icon,
@@ -126,6 +143,7 @@ _NODE: Layout = (
     ),
     _manage(
         *("new-vm.from-template", "switch.new", LINE),
+        *("cluster.compare", _SLAT, LINE),
         *("node.storage-maintenance-on", "cluster.maintenance", LINE, "node.evict", "node.remove"),
     ),
     *(LINE, "node.settings"),
@@ -134,7 +152,7 @@ _CLUSTER: Layout = (
     *(*_NEW_VMS, "cluster.add-node", LINE),
     *("cluster.health", "cluster.what-if", "cluster.maintenance", "cluster.maintenance-cancel", "cluster.balance"),
     *("cluster.validate", LINE),
-    _simulate(*_FAILURE, "cluster.chaos-stop", LINE, "cluster.compare"),
+    _simulate(*_FAILURE, "cluster.chaos-stop"),
     _submenu(
         "Reports",
         "file-plus",
@@ -143,6 +161,7 @@ _CLUSTER: Layout = (
     ),
     _manage(
         *("new-vm.from-template", *_NEW_STORAGE, "switch.new", LINE),
+        *("cluster.compare", LINE),
         *("cluster.functional-level", "cluster.start", "cluster.shut-down"),
     ),
     *(LINE, "cluster.settings"),
@@ -168,6 +187,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.CLUSTER: _CLUSTER,
     Kind.VOLUME: (
         *("volume.extend", "volume.move-off", "file.import-vm", LINE),
+        *(*_VOLUME_ACCESS, LINE),
         *(*_FAILURE, "volume.remove", LINE, "volume.settings"),
     ),
     Kind.SERVICES: (*_NEW_VMS, "new-vm.from-template", LINE, "folder.new", "search.save", *_EXPORT),
@@ -239,6 +259,7 @@ MENU_BAR: dict[str, Layout] = {
     command.NODE_MENU: (*_drop_import(_NODE), LINE, _submenu("Site or rack", Kind.PLACE.icon, *_PLACE)),
     command.STORAGE_MENU: (
         *(*_NEW_STORAGE, "lun.create", LINE, "volume.move-off", "volume.remove", "volume.settings", LINE),
+        _submenu("Volume access", Kind.VOLUME.icon, *_VOLUME_ACCESS),
         _submenu("Pool", Kind.POOL.icon, "pool.add-drives", *_DRIVE, LINE, "pool.settings"),
         _submenu("LUN", Kind.LUN.icon, *_LUN[1:]),
         _submenu("Storage system", Kind.SAN.icon, *_SAN),

@@ -11,6 +11,7 @@ _MENUS_OF_THE_WINDOW = (EDIT_MENU, VIEW_MENU, TIME_MENU)
 _NEED_A_RUNNING_VM = frozenset(
     {
         "vm.live-migrate-ask",
+        "vm.quick-migrate",
         "vm.save",
         "vm.pause",
         "vm.force-shut-down",
@@ -20,7 +21,7 @@ _NEED_A_RUNNING_VM = frozenset(
         "vm.generalise",
     }
 )
-_NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.move", "vm.update-version"})
+_NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.update-version"})
 _FOR_RARE_STATES = frozenset(
     {
         *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "vm.show-job", "task.cancel"),

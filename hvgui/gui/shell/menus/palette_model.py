@@ -32,7 +32,15 @@ from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.help.spelling import Vocabulary
 from hvgui.gui.shell.menus.keywords import KEYWORDS
-from hvgui.gui.shell.menus.text_matching import MatchKind, closeness, is_plausible, matching_synonym, score
+from hvgui.gui.shell.menus.microsoft_words import cmdlets_of, labels_of
+from hvgui.gui.shell.menus.text_matching import (
+    MatchKind,
+    closeness,
+    is_plausible,
+    matching_cmdlet,
+    matching_synonym,
+    score,
+)
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -46,10 +54,15 @@ Index = QModelIndex | QPersistentModelIndex
 _MIN_LETTERS = 2
 _GROUP_NAMES = {
     Kind.SERVICES: ("Virtual machines", "Roles", "Services and applications"),
-    Kind.EVENTS: ("Cluster Events", "What happened", "outage", "outages", "incident", "incidents", "downtime"),
+    Kind.EVENTS: (
+        *("Cluster Events", "Show Critical Events", "Recent Cluster Events", "What happened"),
+        *("outage", "outages", "incident", "incidents", "downtime"),
+    ),
 }
 """The name in the tree, and then those of Failover Cluster Manager and other words for it."""
 _IS_EXACT = re.compile(r"\d\.\d|\w:\S|^vlan ?\d", re.IGNORECASE)
+_MENU_DECORATION = re.compile(r"^\s*More Actions\s*>\s*|(?:\.\.\.|…)$", re.IGNORECASE)
+"""A command may be typed as a menu shows it, also one of Failover Cluster Manager."""
 MAX_FOUND = 20
 _MAX_LISTED = 200
 _MAX_PAGES = 4
@@ -81,16 +94,21 @@ class Entry:
     """Whether the lab's release or kind of storage doesn't have it."""
 
     @property
+    def key(self) -> str:
+        """The ID of its command, or `command#page`."""
+        return self.command.id if self.page is None else f"{self.command.id}#{self.page.id}"
+
+    @property
     def synonyms(self) -> tuple[str, ...]:
         """Other words for it. The title as it is written counts, because later releases reword it: snapshot."""
         if self.page is not None:
-            return (self.page.title, *self.page.words)
+            return (self.page.title, *self.page.words, *labels_of(self.key))
         keywords = KEYWORDS.get(self.command.id, ())
         if self.choice and self.command.id == "view.theme":
             return (*keywords, f"{self.name} mode")
         if self.choice:
             return keywords
-        return (*keywords, self.command.title.rstrip("."))
+        return (*keywords, *labels_of(self.key), self.command.title.rstrip("."))
 
 
 @dataclass(frozen=True)
@@ -139,7 +157,7 @@ class PaletteModel(QAbstractListModel):
 
     def search(self, wanted: str) -> None:
         """Search for a text."""
-        wanted = wanted.removesuffix("...")  # A command may be typed as its menu shows it.
+        wanted = _MENU_DECORATION.sub("", wanted)
         if self.asks_for is not None and self._view is not None and self._finder is not None:
             view = self._view
             objects = self._finder.of_kinds(self.asks_for.command.on, wanted)
@@ -308,7 +326,9 @@ def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | Non
         return ((0, readiness, 0), entry)
     close = closeness(wanted, entry.name, entry.title)
     rating = score(wanted, entry.title)
-    other = matching_synonym(wanted, entry.synonyms) if len(wanted.strip()) >= _MIN_LETTERS else None
+    other = matching_cmdlet(wanted, cmdlets_of(entry.key))
+    if other is None and len(wanted.strip()) >= _MIN_LETTERS:
+        other = matching_synonym(wanted, entry.synonyms)
     if other is not None and other[0] < close:
         # Rank it after titles that match equally well.
         found_as = other[1] if close > MatchKind.WORDS else ""

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import enum
 import re
+from collections.abc import Iterable
 
 from hvgui.gui.style.translate import tr
 
 _WORD = re.compile(r"\w+")
+_SEPARATOR = re.compile("[->]")
+_CMDLET = re.compile(r"\s*(?:[\w-]+\\)?(?P<name>[a-z]+-[a-z]*)(?:\s+-\w*)*\s*", re.IGNORECASE)
+"""A cmdlet, perhaps with its module and switches. It has no values, because a command would act on the selection."""
 _RUN_BONUS = 4
 _WORD_START_BONUS = 6
 _TEXT_START_BONUS = 8
@@ -87,6 +91,15 @@ def _score_from(start: int, letters: str, haystack: str) -> float | None:
 
 def matching_synonym(wanted: str, synonyms: tuple[str, ...]) -> tuple[MatchKind, str] | None:
     """Return the synonym that best matches the text, or None if none starts with it."""
-    wanted = wanted.replace("-", " ")
-    matches = ((closeness(wanted, word.replace("-", " ")), word) for word in {*synonyms, *map(tr, synonyms)})
+    wanted = _SEPARATOR.sub(" ", wanted)
+    matches = ((closeness(wanted, _SEPARATOR.sub(" ", word)), word) for word in {*synonyms, *map(tr, synonyms)})
     return min(((close, word) for close, word in matches if close <= MatchKind.WORDS), default=None)
+
+
+def matching_cmdlet(wanted: str, cmdlets: Iterable[str]) -> tuple[MatchKind, str] | None:
+    """Return the cmdlet that best matches the text. That needs a hyphen, or `set` and `vm` would match dozens."""
+    typed = _CMDLET.fullmatch(wanted)
+    if typed is None:
+        return None
+    matches = ((closeness(typed["name"], cmdlet), cmdlet) for cmdlet in cmdlets)
+    return min(((close, cmdlet) for close, cmdlet in matches if close <= MatchKind.BEGINS), default=None)

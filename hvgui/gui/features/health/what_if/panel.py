@@ -101,7 +101,7 @@ class WhatIfPanel(ScrollArea):
         self.case_box = self.controls.case_box
         self.percent = self.controls.percent
         menu = self.controls.menu
-        self.try_it = menu.addAction(tr("&Try in the lab..."), self._try_in_lab)
+        self.try_it = menu.addAction(tr("&Simulate in the lab..."), self._try_in_lab)
         self.again = menu.addAction(tr("Run &again"), self.run.start)
         menu.addSeparator()
         self.export = StudyExport(self._context, self.run, self.answer, menu)
@@ -109,7 +109,7 @@ class WhatIfPanel(ScrollArea):
 
     @property
     def next_step(self) -> QPushButton:
-        """The link in the answer: Cancel, Run again or Try in the lab."""
+        """The link in the answer: Cancel, Run again or Simulate in the lab."""
         return cast("QPushButton", self.banner.remedy_button)
 
     # What the user chooses
@@ -276,7 +276,7 @@ class WhatIfPanel(ScrollArea):
         elif why_not_try:
             self.banner.withdraw_remedy()
         else:
-            self._offer(tr("Try in the lab..."), self._try_in_lab, explanation)
+            self._offer(tr("Simulate in the lab..."), self._try_in_lab, explanation)
 
     def _offer(self, label: str, step: Callable[[], object], explanation: str = "") -> None:
         self.banner.offer_remedy(label, step)

@@ -9,7 +9,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens, the_vms
-from hvgui.gui.commands.request_commands import first_refusal, no_vm
+from hvgui.gui.commands.request_commands import first_refusal, no_vm, not_one_vm
 from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import is_refused
@@ -85,6 +85,17 @@ COMMANDS = (
         run=partial(_open_dialog, "merge"),
         reason=_why_not_delete,
         explanation="Deletes a snapshot and merges its files, or resumes a merge that was canceled.",
+    ),
+    Command(
+        "vm.show-snapshots",
+        "Show snapshots",
+        VM_MENU,
+        VM,
+        "history",
+        run=lambda context: context.window.show_tab(context.chosen(VM)[0], "snapshots"),
+        reason=not_one_vm,
+        changes=False,
+        explanation="Opens the tab on which you can apply, rename or delete any snapshot of the virtual machine.",
     ),
 )
 
