@@ -573,7 +573,9 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     confirmation.code.selectAll()
     confirmation.code.copy()
     block = QApplication.clipboard().text()
-    assert (block, block.count("& {\n"), block.count("Move-Cluster")) == (confirmation.copy_button.commands, 1, 3)
+    assert block == confirmation.copy_button.commands
+    summary, code = block.split("& {\n")
+    assert (summary.count("Move-Cluster"), code.count("Move-Cluster")) == (3, 3)
     assert confirmation.change.line.text.count("Live migrate ") == 3
     admin.send(confirmation)
 
