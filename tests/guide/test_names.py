@@ -16,7 +16,7 @@ import hvgui
 from hvgui.gui.commands.command import Command
 from hvgui.gui.settings.commands import PAGES_OF_KIND
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
-from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR, Layout, PageEntry, Submenu
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR, Layout, OnlyFor, PageEntry, Submenu
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
 from hvgui.gui.shell.panes.object_keys import COMMANDS_BY_KEY
 from hvgui.gui.shell.tour.keys import NEXT_KEY
@@ -145,6 +145,8 @@ def test_every_method_in_the_table_of_the_api_belongs_to_lab() -> None:
 def _command_ids(entry: object) -> tuple[str, ...]:
     if isinstance(entry, str):
         return (entry,) if entry in BY_ID else ()
+    if isinstance(entry, OnlyFor):
+        return (entry.command,)
     return getattr(entry, "commands", ())
 
 

@@ -394,7 +394,9 @@ class TurnOnRedirectedAccess(VolumeRequest, frozen=True, tag="turn-on-redirected
             return (Problem("on-already", f"Redirected access is already on for {volume.name}."),)
         if volume.state is not VolumeState.DIRECT:
             text = f"{volume.name} is {label(volume.state)}."
-            return (Problem("volume-away", text, "Bring the volume online first."),)
+            is_offline = volume.state is VolumeState.OFFLINE
+            remedy = "Bring the volume online first." if is_offline else "Turn off maintenance mode first."
+            return (Problem("volume-away", text, remedy),)
         if not redirection_networks(cluster):
             text = f"Can't redirect {volume.name} because no network allows cluster communication."
             return (Problem("no-network", text, "Allow cluster communication on a network."),)
