@@ -70,7 +70,7 @@ def test_move_storage_says_when_it_gathers_disks(qtbot, furnished, volumes):
     trigger(_submenu(app, "move")["Move storage..."])
     dialog = visible_widget(app, JobDialog)
     qtbot.waitUntil(lambda: bool(dialog.answer.brief.figures))
-    says_so = "SQL01 has disks on Volume1 and Volume2. This gathers all of them on" in dialog.answer.brief.outcome
+    says_so = "SQL01 has disks on Volume1 and Volume2. This gathers all of them on" in dialog.answer.text
     assert says_so is (volumes == (0, 1))
 
 

@@ -98,8 +98,10 @@ class Field(QWidget, Generic[T]):
         if control.sizePolicy().horizontalPolicy() is QSizePolicy.Policy.Fixed:
             row.addStretch(1)
         self._column = vbox(row, self._error_label, margins=0, spacing=3)
-        if isinstance(control, VmMemoryField):
-            self._column.insertWidget(1, control.question)
+        self.question = control.question if isinstance(control, VmMemoryField) else None
+        """What the control may have to ask about its text."""
+        if self.question is not None:
+            self._column.insertWidget(1, self.question)
         self.setLayout(self._column)
         for signal in signals:
             signal.connect(self._emit_changed)
@@ -124,6 +126,11 @@ class Field(QWidget, Generic[T]):
         self._row.insertWidget(1, widget)
 
     @property
+    def is_asking(self) -> bool:
+        """Whether the field has no value until the user answers its `question`."""
+        return self.question is not None and bool(self.question.text)
+
+    @property
     def is_edited(self) -> bool:
         """Whether the value has changed since the field was created."""
         return self._was_changed
@@ -146,7 +153,7 @@ class Field(QWidget, Generic[T]):
 
     def show_message(self, sentence: str) -> None:
         """Show an error for the value, or clear it."""
-        if isinstance(self.control, VmMemoryField) and self.control.question.text:
+        if self.is_asking:
             sentence = ""  # The question stands in its place.
         self._error_label.setText(sentence)
         self._error_label.setVisible(bool(sentence))

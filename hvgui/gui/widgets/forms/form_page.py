@@ -161,7 +161,11 @@ class FieldRow(QWidget):
         super().__init__()
         self.first = first
         row = hbox(first, margins=0, spacing=8)
-        self.setLayout(row)
+        if first.question is None:
+            self.setLayout(row)
+        else:
+            # The field is too narrow for its question.
+            self.setLayout(vbox(row, first.question, margins=0, spacing=3))
         for part in others:
             for widget in (*_caption(part), part):
                 row.addWidget(widget)

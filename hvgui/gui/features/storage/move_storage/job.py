@@ -176,16 +176,15 @@ class MoveStorageJob(RequestJob):
         for place in self.targets[:1]:
             yield from space_figures(self.cluster, place, self._change_of(place), is_assumed=is_assumed)
 
-    def notes(self) -> Iterator[str]:
-        yield self._gathering
-
     def reasons(self) -> Iterator[str]:
         if replaced_bytes := self.moved.replaced.total():
             size = marked(format_bytes(replaced_bytes), self._has_assumed_file)
             yield tr("The {size} that are already there are copied too.", size=size)
 
     def remarks(self) -> Iterator[Remark]:
-        """Yield what a forecast of minutes can't see: how the volumes grow."""
+        """Yield what a forecast of minutes can't see: how the volumes grow, and that disks come together."""
+        if self._gathering:
+            yield Remark(Rating.IN_PROGRESS, self._gathering)
         if self.source is not None and self.source.exists_in(self.cluster):
             relieved = volume_option(self.cluster, self.source, -self.moved.leaving[self.source])
             if relieved.concern:

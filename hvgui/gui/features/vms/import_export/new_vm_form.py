@@ -141,6 +141,7 @@ class NewVmForm(JobForm):
         self.vcpus = number("new vm processors", tr("&Processors"), 2, (1, limits.vcpus_per_vm), codes=("processors",))
         memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD, self.system.value)
         self.memory = memory_size("new vm memory", tr("&Memory"), memory_bytes, codes=("memory",))
+        self.memory.control.setMinimumWidth(0)  # It shares its row.
         disk_bytes = _usual_disk_bytes(self.system.value)
         self.disk = quantity("new vm disk", tr("&Disk"), disk_bytes, SIZE, empty=tr("No disk"), codes=("disk-size",))
         yield
@@ -196,7 +197,7 @@ class NewVmForm(JobForm):
             name=self.name.value,
             guid=self._guid,
             node=self._target if self._target is not None else next(iter(self.cluster.nodes)),
-            memory_bytes=int(self.memory.value),
+            memory_bytes=self.memory.value,
             vcpus=self.vcpus.value,
             generation=self.generation.value,
             system=self.system.value,
