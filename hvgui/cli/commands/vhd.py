@@ -13,6 +13,7 @@ from hvgui.cluster.values.units import format_bytes, one_line, parse_bytes
 from hvgui.exchange.recognition import FileKind, disk_kind, unsupported_file_message
 from hvgui.exchange.vhd import edits
 from hvgui.exchange.vhd.checking import check_disk
+from hvgui.exchange.vhd.children import children_beside, parent_of, ruin_text
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import DiskDescription, describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -67,6 +68,13 @@ def add_vhd_arguments(parser: argparse.ArgumentParser) -> None:
     expand = add("expand", _expand, "increase the size of a disk")
     expand.add_argument("--size", required=True, help="the new size, such as 100GiB")
 
+    for action in (create, convert, merge, expand):
+        action.add_argument(
+            "--break-children",
+            action="store_true",
+            help="change or replace a disk although differencing disks in its folder need it",
+        )
+
     reconnect = add("reconnect", _reconnect, "reconnect a differencing disk with its parent")
     reconnect.add_argument(
         "--parent", type=Path, required=True, metavar="PARENT", help="the current location of the parent"
@@ -118,8 +126,18 @@ def _text_lines(disk: DiskDescription) -> Iterator[str]:
         yield f"  parent       {disk.missing_parent}"
 
 
+def _protect_children(options: argparse.Namespace, parent: Path, *, merged: Path | None = None) -> None:
+    """Refuse to change or replace a disk that differencing disks beside it need, unless the user insists."""
+    if options.break_children:
+        return
+    if children := children_beside(parent, except_for=merged):
+        raise BadInputError(f"{ruin_text(parent, children)} To do it anyway, add --break-children.")
+
+
 def _create(options: argparse.Namespace) -> int:
     size = parse_bytes(options.size) if options.size else None
+    if options.force:
+        _protect_children(options, options.file)
     if options.type == "fixed" and size:
         _warn(note_on_fixed(options.file, size))
     create_disk(options.file, _KINDS[options.type], size, options.parent, overwrite=options.force)
@@ -132,6 +150,8 @@ def _warn(note: str) -> None:
 
 
 def _convert(options: argparse.Namespace) -> int:
+    if options.force:
+        _protect_children(options, options.target)
     if options.type == "fixed":
         _warn(note_on_fixed(options.target, describe_disk(options.file).size_bytes))
     with _byte_progress(f"Converting {options.file}") as watch:
@@ -141,6 +161,11 @@ def _convert(options: argparse.Namespace) -> int:
 
 
 def _merge(options: argparse.Namespace) -> int:
+    if options.target is None:
+        if parent := parent_of(options.file):
+            _protect_children(options, parent, merged=options.file)
+    elif options.force:
+        _protect_children(options, options.target, merged=options.file)
     with _byte_progress(f"Merging {options.file}") as watch:
         merged = edits.merge(options.file, options.target, watch=watch, overwrite=options.force)
     return _print_summary(merged)
@@ -154,8 +179,10 @@ def _compact(options: argparse.Namespace) -> int:
 
 
 def _expand(options: argparse.Namespace) -> int:
+    size_bytes = parse_bytes(options.size)
+    _protect_children(options, options.file)
     with _byte_progress(f"Expanding {options.file}") as watch:
-        edits.expand(options.file, parse_bytes(options.size), watch=watch)
+        edits.expand(options.file, size_bytes, watch=watch)
     return _print_summary(options.file)
 
 

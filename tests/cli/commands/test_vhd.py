@@ -30,7 +30,7 @@ def test_create_inspect_merge_and_check(tmp_path: Path, capsys: pytest.CaptureFi
     assert run("merge", child, "--into", whole) == 0
     assert run("convert", whole, tmp_path / "fixed.vhd", "--type", "fixed") == 0
     assert run("compact", whole) == 0
-    assert run("expand", base, "--size", "200 GB") == 0
+    assert run("expand", base, "--size", "200 GB", "--break-children") == 0
     capsys.readouterr()
     assert run("check", whole) == 0
     assert "is valid" in capsys.readouterr().out
@@ -117,3 +117,59 @@ def test_invalid_input_gives_a_clear_error(
     assert sentence in output
     assert output.count("\n") == 1
     assert not Path("x.vhd").exists()
+
+
+def _family(folder: Path, ending: str) -> None:
+    """Create a base with two children, and another disk with one."""
+    for parent, children in (("base", ("one", "two")), ("other", ("third",))):
+        assert run("create", folder / f"{parent}{ending}", "--size", "4 MB") == 0
+        for child in children:
+            options = ("--type", "differencing", "--parent", folder / f"{parent}{ending}")
+            assert run("create", folder / f"{child}{ending}", *options) == 0
+
+
+@pytest.mark.quick_cases("expand-.vhd")
+@pytest.mark.parametrize("ending", [".vhd", ".vhdx"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        "expand base.* --size 8MB",
+        "merge one.*",
+        "merge third.* --into base.* --force",
+        "convert other.* base.* --force",
+        "create base.* --size 8MB --force",
+    ],
+    ids=["expand", "merge", "merge-into", "convert", "create"],
+)
+def test_parent_only_changes_if_the_user_insists(
+    command: str, ending: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    _family(tmp_path, ending)
+    monkeypatch.chdir(tmp_path)
+    words = command.replace(".*", ending).split()
+    before = (tmp_path / f"base{ending}").read_bytes()
+    assert run(*words) == 2
+    said = capsys.readouterr().err
+    assert f"two{ending}. Children in other folders can't be seen." in said
+    assert (f"one{ending}" in said) is (words[1] != f"one{ending}")
+    assert (tmp_path / f"base{ending}").read_bytes() == before
+    assert run(*words, "--break-children") == 0
+
+
+def test_what_ruins_no_child_is_allowed(tmp_path: Path) -> None:
+    _family(tmp_path, ".vhd")
+    (tmp_path / "copy.vhd").write_bytes((tmp_path / "base.vhd").read_bytes())
+    (tmp_path / "text.vhd").write_text("no disk")
+    assert run("expand", tmp_path / "copy.vhd", "--size", "8 MB") == 0
+    assert run("compact", tmp_path / "base.vhd") == 0
+    assert run("merge", tmp_path / "third.vhd") == 0
+    assert run("check", tmp_path / "one.vhd") == 0
+
+
+def test_renamed_or_damaged_parent_is_protected_too(tmp_path: Path) -> None:
+    _family(tmp_path, ".vhd")
+    renamed = (tmp_path / "base.vhd").rename(tmp_path / "renamed.vhd")
+    assert run("expand", renamed, "--size", "8 MB") == 2
+    damaged = tmp_path / "other.vhd"
+    damaged.write_bytes(damaged.read_bytes()[:-512])
+    assert run("create", damaged, "--size", "8 MB", "--force") == 2

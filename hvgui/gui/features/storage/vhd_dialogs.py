@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import with_extension
 from hvgui.exchange.vhd import edits
+from hvgui.exchange.vhd.children import children_beside, parent_of, ruin_text
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import DiskDescription, describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -16,7 +18,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disk_inspection import DiskInspection
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
-from hvgui.gui.widgets.forms.fields import choice, quantity
+from hvgui.gui.widgets.forms.fields import check_box, choice, quantity
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.graph_dialog import SIZE as SIZE_OF_A_JOB
@@ -32,6 +34,8 @@ _EDITS = {
     "merge-new": "Merge with the parent disks into a new disk",
     "reconnect": "Reconnect to the parent disk",
 }
+_ABOUT_EDITING = "Nothing is changed until you click Edit disk."
+_ABOUT_CHILDREN = "No differencing disk that this would ruin was found. Children in other folders can't be seen."
 _KINDS = {VhdType.DYNAMIC: "Dynamic", VhdType.FIXED: "Fixed", VhdType.DIFFERENCING: "Differencing"}
 
 
@@ -114,13 +118,20 @@ class EditDiskPage(FilePage):
         self.parent_file = path_field(
             "parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=lambda: self.action.value == "reconnect"
         )
+        self._ruin = ""
+        """Says which differencing disks the action would ruin, as of the last check."""
+        self._searched: tuple[Path, Path, int] | None = None
+        """What `_ruin` was found for: the disk, the file that changes, and the last change of its folder."""
+        self.breaks_children = check_box(
+            "break children", tr("&Break its differencing disks"), False, shown=lambda: bool(self._ruin)
+        )
         self.inspection = DiskInspection(self.file)
         super().__init__(
             tr("Inspect or edit disk"),
             "edit disk",
-            (self.file, self.action, self.disk_size, self.target, self.parent_file),
+            (self.file, self.action, self.disk_size, self.target, self.parent_file, self.breaks_children),
             verb=tr("Edit disk"),
-            about=tr("Nothing is changed until you click Edit disk."),
+            about=tr(_ABOUT_EDITING),
             picture=self.inspection,
         )
         self.work.succeeded.connect(self.inspection.inspect)
@@ -135,11 +146,49 @@ class EditDiskPage(FilePage):
             return ()
         return (WrittenFile(_named(self.target.value, "", self._ending), tr("The new disk. The original is kept.")),)
 
+    def recheck(self) -> None:
+        if not self.work.is_busy:
+            self._look_for_children()
+        self.about = tr(_ABOUT_CHILDREN if self._searched else _ABOUT_EDITING)
+        super().recheck()
+
+    def pressed(self) -> bool:
+        self._searched = None  # Not every file system notes when a folder has changed.
+        return super().pressed()
+
+    def _changed_file(self, path: Path) -> Path | None:
+        """Return the existing file whose data the action changes. Compacting and reconnecting change none."""
+        if self.action.value == "merge-parent":
+            return parent_of(path)
+        return path if self.action.value == "expand" else None
+
+    def _look_for_children(self) -> None:
+        """Find the disks that the action would ruin. That opens every disk in a folder, so the result is kept."""
+        path = self.file.value
+        ruin = ""
+        searched = None
+        # `planned_work` says what is wrong with the disk.
+        with suppress(VhdError, OSError):
+            if path is not None and (changed := self._changed_file(path)):
+                now = (path, changed, changed.parent.stat().st_mtime_ns)
+                if now == self._searched:
+                    return
+                children = children_beside(changed, except_for=path)
+                ruin = ruin_text(changed, children) if children else ""
+                searched = now
+        self._searched = searched
+        if ruin != self._ruin:
+            self._ruin = ruin
+            with self.filling():
+                self.breaks_children.value = False  # The user has agreed to something else.
+
     def planned_work(self) -> FileJob:
         path = _needed(self.file.value, tr("select a disk"))
         action = self.action.value
         disk = describe_disk(path)
         _refuse(disk, action, _format_of(self.target.value, self._ending))
+        if self._ruin and not self.breaks_children.value:
+            raise VhdError(self._ruin.removesuffix("."))
         if self._has_target():
             return self._work_on_new_file(path)
         if action == "compact":
@@ -162,6 +211,8 @@ class EditDiskPage(FilePage):
         return _then_done(lambda watch: edits.convert(path, target, kind, watch=watch))
 
     def warning(self) -> str:
+        if self._ruin:
+            return self._ruin
         if self.action.value != "convert-fixed" or self.file.value is None or self.target.value is None:
             return ""
         return note_on_fixed(self.target.value, describe_disk(self.file.value).size_bytes)

@@ -19,3 +19,29 @@ def test_vhd_can_be_converted_to_vhdx_where_vhd_is_the_usual_format(qtbot, tmp_p
 
     page.target.value = tmp_path / "new.vhdx"
     assert page.why_not() == ""
+
+
+def test_parent_is_only_changed_after_agreeing_to_break_its_children(qtbot, tmp_path):
+    base = tmp_path / "base.vhd"
+    create_disk(base, VhdType.DYNAMIC, 2**24, None)
+    create_disk(tmp_path / "one.avhd", VhdType.DIFFERENCING, None, base)
+    page = EditDiskPage()
+    qtbot.addWidget(page)
+    page.file.value = base
+    assert (page.action.value, page.why_not()) == ("compact", "")
+
+    page.action.value = "expand"
+    page.disk_size.value = 2**25
+    assert page.why_not() == (
+        "Changing base.vhd would ruin its differencing disk one.avhd. Children in other folders can't be seen."
+    )
+    page.breaks_children.value = True
+    assert page.why_not() == ""
+
+    page.file.value = tmp_path / "one.avhd"
+    page.action.value = "merge-parent"
+    assert (page.why_not(), page.breaks_children.value) == ("", False)
+    create_disk(tmp_path / "two.avhd", VhdType.DIFFERENCING, None, base)
+    page.pressed()
+    assert not page.work.is_busy
+    assert "disk two.avhd." in page.why_not()

@@ -1,0 +1,79 @@
+"""Finds the differencing disks that a change of their parent would ruin.
+
+A parent doesn't record its children, so only those in its own folder can be found.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Sequence
+from pathlib import Path
+
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import one_line
+from hvgui.exchange.vhd.errors import VhdError
+from hvgui.exchange.vhd.image import open_image, open_without_parents
+from hvgui.exchange.vhd.vhd_format import VhdType, file_name_of
+
+_EXTENSIONS = (".vhd", ".avhd", ".vhdx", ".avhdx")
+
+
+def children_beside(parent: Path, *, except_for: Path | None = None) -> list[Path]:
+    """Return the differencing disks in a file's folder that need it, by name. Raises OSError."""
+    if not parent.is_file():
+        return []
+    content_id = _content_id(parent)
+    children = []
+    # A link and its target may be in different folders.
+    for folder in dict.fromkeys((parent.parent.resolve(), parent.resolve().parent)):
+        disks = (path for path in sorted(folder.iterdir()) if path.suffix.lower() in _EXTENSIONS)
+        children += [path for path in disks if _is_child(path, parent, content_id)]
+    return [child for child in children if except_for is None or not child.samefile(except_for)]
+
+
+def parent_of(child: Path) -> Path | None:
+    """Return the file that merging a disk changes, or None if the disk has no parent. Raises VhdError."""
+    with open_image(child) as image:
+        return None if image.parent is None else image.parent.path
+
+
+def ruin_text(parent: Path, children: Sequence[Path]) -> str:
+    """Return the sentences that say which disks a change of a parent would ruin."""
+    disks = plural(len(children), "disk", "disks")
+    names = list_names([one_line(child.name) for child in children])
+    return (
+        f"Changing {one_line(parent.name)} would ruin its differencing {disks} {names}. "
+        "Children in other folders can't be seen."
+    )
+
+
+def _content_id(path: Path) -> uuid.UUID | None:
+    try:
+        with open_without_parents(path) as image:
+            return image.content_id
+    except VhdError:
+        return None
+
+
+def _is_child(path: Path, parent: Path, content_id: uuid.UUID | None) -> bool:
+    try:
+        with open_without_parents(path) as image:
+            if image.kind is not VhdType.DIFFERENCING:
+                return False
+            if content_id is None:
+                # A damaged parent may still be repaired, unless it's replaced.
+                return file_name_of(image.parent_name).casefold() == parent.name.casefold()
+            if content_id not in image.parent_ids:
+                return False
+    except VhdError:
+        return False
+    return not _uses_a_copy(path, parent)
+
+
+def _uses_a_copy(child: Path, parent: Path) -> bool:
+    """Return whether a child finds another file with its parent's ID. One that finds none can still be reconnected."""
+    try:
+        found = parent_of(child)
+    except VhdError:
+        return False
+    return found is not None and not found.samefile(parent)
