@@ -190,7 +190,8 @@ class Setting(Generic[T]):
         """Show the error, the previous value or the explanation beside the field."""
         if self.is_changed and not problem:
             problem = self.field.why_unread()
-        self.note.setText(problem or self._explanation())
+        # A field shows its question itself.
+        self.note.setText("" if self.field.is_asking else problem or self._explanation())
         set_tone(self.note, Rating.BAD if problem else Ink.MUTED)
         self.field.mark(is_wrong=bool(problem))
         # A field in a row of several has no place for a caption or a note.

@@ -42,6 +42,7 @@ from hvgui.gui.shell.menus.menu_layout import (
 from hvgui.gui.shell.menus.palette_model import Entry, PaletteModel
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import use_terms_of
+from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
@@ -377,3 +378,18 @@ def test_nothing_below_simulate_leaves_the_lab_unchanged() -> None:
     listed = {one for submenu in submenus if submenu.title == "Simulate" for one in commands_in(submenu.entries)}
     assert "failure.simulate" in listed
     assert [one for one in listed if not BY_ID[one].changes_lab] == []
+
+
+@pytest.mark.thorough
+def test_redirected_access_asks_first_if_vms_would_lose_their_disks(window: MainWindow) -> None:
+    cluster = window.context.cluster
+    volume = cluster.volumes[_VOLUME.number]
+    cut_off = next(vm.owner for vm in cluster.vms_stored_on(volume.id) if vm.owner != volume.coordinator)
+    for link in list(cluster.links.values()):
+        if link.node == cut_off:
+            cluster.put(replace(link, up=False))
+    window.context.refs = (_VOLUME,)
+    window.registry.give(BY_ID["volume.redirect-on"])
+    question = window.findChild(RequestQuestion)
+    assert "will lose access to" in question.answer.text
+    question.reject()
