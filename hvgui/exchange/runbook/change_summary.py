@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from hvgui.exchange.runbook.library import for_host
 from hvgui.exchange.runbook.plan import RunbookStep, code_of
 from hvgui.requests.core.console import typable_comment, with_typable_literals
 
@@ -45,12 +46,14 @@ def is_change(line: str) -> bool:
     return bool(changing_cmdlets(line) or _SETS_PROPERTY.search(code) or _CALLS_METHOD.search(code))
 
 
-def change_summary(planned: Sequence[RunbookStep]) -> list[str]:
+def change_summary(planned: Sequence[RunbookStep], *, is_standalone: bool = False) -> list[str]:
     """Return the lines of the comment: the title of each step, and below it the commands that change something."""
     lines = ["What this block changes, once its checks have passed. Some of these commands only run if needed."]
     unlisted: list[str] = []
     for step in planned:
         changes = [line.strip() for line in step.run if is_change(line)]
+        if is_standalone:
+            changes = [for_host(line) for line in changes]
         if len(lines) >= _MAX_LINES:
             unlisted += changes
         else:

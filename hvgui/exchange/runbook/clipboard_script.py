@@ -64,7 +64,7 @@ def copied_steps(planned: Sequence[RunbookStep], cluster: Cluster, values: Mappi
     )
     typable = (with_typable_literals(line) for line in lines)
     block = qualified(as_block((*map(with_typable_literals, _settings(cluster)), *definitions, *typable)))
-    return steps(*change_summary(planned), block)
+    return steps(*change_summary(planned, is_standalone=cluster.is_standalone), block)
 
 
 def preview_of(requests: Sequence[RequestInLab]) -> tuple[str, bool]:
