@@ -25,6 +25,7 @@ STATES = {
     "lab": "A running lab",
     "practice": "The practice cluster during a migration",
     "migrate": "An open Migrate dialog",
+    "vm": "The page of a VM in a running lab",
     "paused": "A paused lab",
     "start": "The start page",
     "minimized": "A running lab with Migrate, minimized",
@@ -64,6 +65,8 @@ class UntouchedWindow:
                 self.window.services.run_command("time.play")
         if state in ("migrate", "minimized"):
             self._open_migrate()
+        if state == "vm":
+            self._select_vm()
         if state == "minimized":
             self.window.showMinimized()
         self._wait_for(lambda: IS_TINY or not self._is_preloading())
@@ -86,11 +89,15 @@ class UntouchedWindow:
     def wait_for_migration(self) -> None:
         self._wait_for(lambda: any(task.kind.is_migration for task in self.app.bridge.cluster.tasks.values()))
 
-    def _open_migrate(self) -> None:
+    def _select_vm(self) -> object:
         from hvgui.gui.model.objects import vm_ref  # noqa: PLC0415
 
         ref = next(vm_ref(vm.id) for vm in self.app.bridge.cluster.vms.values() if vm.name == "SQL01")
         self.window.services.reveal(ref)
+        return ref
+
+    def _open_migrate(self) -> None:
+        ref = self._select_vm()
         self.window.services.run_command("vm.live-migrate-ask", refs=(ref,))
         self._wait_for(lambda: sum(widget.isVisible() for widget in self.qt.topLevelWidgets()) > 1)
 

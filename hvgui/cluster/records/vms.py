@@ -312,7 +312,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     surplus: MemorySurplus | None = None
     """The Dynamic Memory that waits for the balloon: see `rules/vms/memory_surplus.py`."""
     started_ns: int | None = None
-    """When the simulation started or restored the VM. None: it's off, or the lab hasn't recorded its start."""
+    """When the guest last booted. A saved state keeps it. None: it's off, or the lab hasn't recorded its start."""
     usual_demand: UsualDemand | None = None
     """Set while the memory demand in `load` is only played: see `rules/vms/played_demand.py`."""
 

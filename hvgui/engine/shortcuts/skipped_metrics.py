@@ -132,7 +132,9 @@ def _networks(world: FastWorld, ticks: range, layout: StorageLayout, want: Wante
         _wanted(world, Use.NETWORK, ticks) * guests.running, guests.most_network_bytes_per_second
     )
     room = np.maximum(storage.summed(link_nodes, lines, nodes) - sent, 0.0)
-    traffic = np.minimum(_summed(guests.owner, guest_traffic, nodes), room)
+    wanted_on_nodes = _summed(guests.owner, guest_traffic, nodes)
+    traffic = np.minimum(wanted_on_nodes, room)
+    vm_sent = metrics.vm_sent_rates(world, guest_traffic, wanted_on_nodes, traffic)
     sent += traffic
     room_on_links = np.maximum(lines - link_sent, 0.0)
     for link in world.rows.client_links_first(world.cluster):
@@ -150,6 +152,7 @@ def _networks(world: FastWorld, ticks: range, layout: StorageLayout, want: Wante
         "node_received_bytes_per_second": received,
         "link_sent_bytes_per_second": link_sent,
         "link_received_bytes_per_second": link_received,
+        "vm_sent_bytes_per_second": vm_sent,
     }
 
 

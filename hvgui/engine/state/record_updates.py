@@ -278,7 +278,7 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
         # Its real state wasn't read, but from now on the simulated one counts as known.
         mark_entered(world.cluster, Topic.VM_STATES, vm.id)
     processor = world.cluster.nodes[vm.owner].processor
-    vm = replace(attached_again(vm), pending="", is_failed=False, starts_again=False, started_ns=world.now_ns)
+    vm = replace(attached_again(vm), pending="", is_failed=False, starts_again=False)
     if state is VmState.STARTING:
         vm = take_automatic_checkpoint(world, vm)
     if state is VmState.RESTORING:
@@ -297,6 +297,7 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
             saved_bytes=0,
             seen_features=seen_features,
             booted_vendor=processor.vendor,
+            started_ns=world.now_ns,
             guest=guest,
             adapters=_with_new_macs(world, vm),
         )
@@ -343,7 +344,8 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
     stopped = replace(
         attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved_bytes, seen_features=seen_features
     )
-    keep_vm(world, replace(stopped, pending="", is_failed=False, starts_again=False, started_ns=None))
+    started_ns = vm.started_ns if state is VmState.SAVED else None
+    keep_vm(world, replace(stopped, pending="", is_failed=False, starts_again=False, started_ns=started_ns))
 
 
 def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = False, is_full: bool = False) -> None:

@@ -81,6 +81,9 @@ class Window(Protocol):
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
         """Run the command of another feature, and open its dialog at a page. `refs` replace the selection."""
 
+    def why_unavailable(self, command_id: str, refs: tuple[Ref, ...]) -> str:
+        """Return why the command of another feature can't run on some objects, or an empty string."""
+
     def narrow_time_range(self, over: QWidget, time_range: TimeRange) -> None:
         """Open the dialog in which the user enters what a range doesn't know."""
 

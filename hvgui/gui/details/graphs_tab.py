@@ -4,26 +4,17 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable
-from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.vms.peak_demand import may_demand_more
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall, PreloadedCall
 from hvgui.gui.model.scheduling.pacing import Pacing
-from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, discard, vbox
-
-if TYPE_CHECKING:
-    from hvgui.cluster.values.ids import VmId
-    from hvgui.gui.measurements.history import GraphHistory
-    from hvgui.gui.measurements.ring_buffers import Series
 
 
 class GraphTopic(enum.Enum):
@@ -31,14 +22,11 @@ class GraphTopic(enum.Enum):
 
     FIGURES = "graphs"
     MEMORY = "memory graphs"
-    GLANCE = "graphs at a glance"
-    """The two small graphs on a VM's Summary tab."""
 
 
 _NAMES = {
     GraphTopic.FIGURES: "Graphs",
     GraphTopic.MEMORY: "Memory",
-    GraphTopic.GLANCE: "Processor and memory",
 }
 
 
@@ -98,13 +86,6 @@ class GraphsTab(QWidget):
         bridge = self._bridge
         if self._topic is GraphTopic.MEMORY:
             return node_memory.HostMemoryPanel(bridge, ref.node)
-        if self._topic is GraphTopic.GLANCE:
-            vm = bridge.cluster.vms.get(ref.vm)
-            total_bytes = vm.memory_bytes if vm else 0
-            if vm is not None and _outgrows_static_memory(vm):
-                return metric_panels.SummaryGraphs(bridge, partial(_demand_series, vm.id), total_bytes, "Demand", vm.id)
-            series = partial(_glance_series, ref.vm)
-            return metric_panels.SummaryGraphs(bridge, series, total_bytes, _memory_name(vm), ref.vm)
         panels: dict[Kind, Callable[[Bridge, Any], QWidget]] = {
             Kind.VM: metric_panels.VmPanel,
             Kind.NODE: metric_panels.NodePanel,
@@ -114,29 +95,3 @@ class GraphsTab(QWidget):
             Kind.POOL: metric_panels.SanPanel,
         }
         return panels.get(ref.kind, metric_panels.VmPanel)(bridge, ref.number)
-
-
-def _memory_name(vm: VirtualMachine | None) -> str:
-    """Return the name of the memory curve. Hyper-V only knows what a guest uses if it has Dynamic Memory."""
-    if vm is not None and not is_simulated() and not vm.memory.settings.dynamic:
-        return "Assigned"
-    return "Used"
-
-
-def _glance_series(vm: VmId, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
-    """Return times, the processor usage and the memory in use, which is the same as in the tile above the graph."""
-    import numpy as np  # noqa: PLC0415  not before the first paint
-
-    times, cpu, _, assigned, demand = history.vm_series(vm, since_seconds)
-    return times, cpu, np.fmin(demand, assigned)
-
-
-def _outgrows_static_memory(vm: VirtualMachine) -> bool:
-    """The memory in use of such a VM would be a level line, which hides how much it lacks."""
-    settings = vm.memory.settings
-    return is_simulated() and not settings.dynamic and may_demand_more(vm, settings.startup_bytes)
-
-
-def _demand_series(vm: VmId, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
-    times, cpu, _, _, demand = history.vm_series(vm, since_seconds)
-    return times, cpu, demand

@@ -56,6 +56,8 @@ class ObjectTabs(msgspec.Struct, frozen=True):
     """Whether the first tab is the overview of the pool."""
     volume: bool = False
     """Whether the first tab is the picture of a volume or LUN."""
+    vm: bool = False
+    """Whether the first tab is the Summary of a VM."""
     summary: bool = False
     properties: bool = False
     """Whether the summary is the last tab instead, named Properties."""
@@ -197,7 +199,7 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.LINK: ObjectTabs(summary=True),
     Kind.EVENTS: ObjectTabs(events=True),
     Kind.NODE: ObjectTabs(((VM_TABLE, _vms_on),), overview=True, properties=True, graphs=True, memory=True),
-    Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, snapshots=True),
+    Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), vm=True, graphs=True, snapshots=True, properties=True),
 }
 """The tabs of every kind of object in the tree."""
 _HOST_VM_TABLE = _without(VM_TABLE, "owner", START_ACTION_COLUMN)

@@ -50,6 +50,7 @@ if TYPE_CHECKING:
     from hvgui.gui.details.object_tabs import ObjectTabs
     from hvgui.gui.details.status_line import StatusLine
     from hvgui.gui.details.summary_tab import SummaryTab
+    from hvgui.gui.details.vm.page import VmPage
     from hvgui.gui.features.balancing.automatic.page import AutomaticBalancingPage
     from hvgui.gui.features.history.all_events import AllEventsPage
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
@@ -124,6 +125,8 @@ class DetailsPane(QWidget):
         self.volume: VolumeTab | None = None
         """Built when a volume or a LUN is first shown."""
         self._summary = LazyTab("summary", self._new_summary_tab, tab_parent)
+        self._vm_page = LazyTab("summary", self._new_vm_page, tab_parent)
+        self._vm_page.hide()
         self._graphs: dict[GraphTopic, GraphsTab] = {}
         self._snapshots: SnapshotsTab | None = None
         self._map: NetworkMapTab | None = None
@@ -168,6 +171,11 @@ class DetailsPane(QWidget):
     def summary(self) -> SummaryTab:
         """The tab with an object's key values and properties."""
         return self._summary.contents
+
+    @property
+    def vm_page(self) -> VmPage:
+        """The Summary of a VM."""
+        return self._vm_page.contents
 
     @property
     def shown_tab(self) -> QWidget | None:
@@ -288,6 +296,8 @@ class DetailsPane(QWidget):
             return
         if is_seen(self._summary) and refresh:
             self.summary.show_ref(self._cluster_view, self._machine)
+        if is_seen(self._vm_page) and refresh:
+            self.vm_page.show_ref(self._ref)
         if self._map is not None and is_seen(self._map) and refresh:
             self._map.refresh()
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
@@ -322,7 +332,8 @@ class DetailsPane(QWidget):
     def building_vm_tabs(self) -> Iterator[None]:
         """Build one tab of a VM's page per step. All together would hold the window at the first click on a VM."""
         yield from importing("hvgui.gui.details.summary_tab", "hvgui.gui.details.properties", "hvgui.gui.details.tiles")
-        self.summary.ensurePolished()
+        yield from importing_in_parts("hvgui.gui.details.vm.page")
+        self.vm_page.ensurePolished()
         yield
         vm_table, _ = tabs_of(self._cluster_view.cluster, Kind.SERVICES).tables[0]
         self._hide_unless_listed(self._table(vm_table))  # A node has it too.
@@ -363,6 +374,8 @@ class DetailsPane(QWidget):
         self.tabs.blockSignals(True)
         for model in self._models.values():
             model.set_shown(False)
+        # Settings and links find a tab by its name, and a VM has a Summary of its own.
+        self._summary.setObjectName("properties" if self._page.vm else "summary")
         for tab, title in self._tabs_of(self._page):
             self.tabs.addTab(tab, title)
         self.tabs.setTabBarAutoHide(True)
@@ -388,8 +401,8 @@ class DetailsPane(QWidget):
             yield self._pool_tab(), tr("Overview")
         if page.volume:
             yield self._volume_tab(), tr("Summary")
-        if page.summary:
-            yield self._summary, tr("Summary")
+        if page.vm or page.summary:
+            yield (self._vm_page if page.vm else self._summary), tr("Summary")
         if page.opens_on_map:
             yield self._map_tab(), tr("Map")
         if page.switch and self._cluster_view.cluster.surroundings.switch:
@@ -478,9 +491,16 @@ class DetailsPane(QWidget):
         from hvgui.gui.details.summary_tab import SummaryTab  # noqa: PLC0415  a lab opens on its overview
 
         tab = SummaryTab(parent)
-        tab.finding_wanted.connect(self.show_finding)
         tab.source_chosen.connect(self._context.window.correct_input)
         return tab
+
+    def _new_vm_page(self, parent: QWidget) -> VmPage:
+        from hvgui.gui.details.vm.page import VmPage  # noqa: PLC0415  a lab opens on its overview
+
+        page = VmPage(self._context, self._cluster_view, parent)
+        page.finding_wanted.connect(self.show_finding)
+        page.opened.connect(self.opened)
+        return page
 
     def _new_balancing_page(self, parent: QWidget) -> AutomaticBalancingPage:
         from hvgui.gui.features.balancing.automatic.page import AutomaticBalancingPage  # noqa: PLC0415  not before it is wanted
@@ -656,6 +676,8 @@ class DetailsPane(QWidget):
             self._models[table_id].set_shown(view is current_table)
         if current is self._summary:
             self.summary.show_ref(self._cluster_view, self._machine)
+        elif current is self._vm_page:
+            self.vm_page.show_ref(self._ref)
         elif self.pool is not None and current is self.pool:
             self.pool.refresh()
         elif self._map is not None and current is self._map:

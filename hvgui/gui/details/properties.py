@@ -69,7 +69,9 @@ Rows = tuple[tuple[str, str], ...]
 """Captions with their values."""
 Section = tuple[str, Rows]
 """A heading with its rows."""
-_ONLY_SIMULATED = ("Memory writes", "Clients", "Video stream", "Misconfiguration")
+_IN_GRAPHS = ("iops", "latency")
+"""The facts of a VM that the graphs of its Summary have."""
+_ONLY_SIMULATED = ("Clients", "Video stream", "Misconfiguration")
 """The captions of the rows that only a simulated cluster has."""
 _NEED_A_CLUSTER = (
     *("Owner node", "Highly available", "Memory writes", "Membership", "Vote", "Site and rack", "Misconfiguration"),
@@ -136,7 +138,7 @@ def _sections(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
     cluster = cluster_view.cluster
     protection = (*protection_rows(vm), *tpm_rows(cluster, vm))
-    values = {tr(fact.title): fact.of(cluster_view, vm) for fact in VM_FACTS.values()}
+    values = {tr(fact.title): fact.of(cluster_view, vm) for name, fact in VM_FACTS.items() if name not in _IN_GRAPHS}
     facts = tuple((title, value.text or "–") for title, value in values.items() if value.is_on_page)
     sections: list[Section] = [(tr("At a glance"), facts)]
     if protection:
@@ -146,7 +148,6 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
         sections.append((tr("Failover"), failover))
     network_heading = "Network and clients" if is_simulated() else "Network"
     return (
-        *sections,
         (
             tr("General"),
             (
@@ -157,6 +158,7 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
                 (tr("Notes"), vm.notes or none_text()),
             ),
         ),
+        *sections,
         (tr("Memory"), (*_memory(cluster, vm), *_why_memory_stands(cluster_view, vm))),
         (tr("Processor and guest"), (*_guest(cluster, vm), *identity_rows(cluster, vm))),
         (tr("Integration"), integration_rows(vm)),
@@ -170,6 +172,7 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
         ),
         (tr(network_heading), _network(cluster, vm)),
         (tr("Version and ID"), (*release_rows(cluster, vm), (tr("Unique ID"), vm.guid))),
+        (tr("Parameters of the simulation"), _parameters(cluster, vm)),
     )
 
 
@@ -195,9 +198,17 @@ def _memory(cluster: Cluster, vm: VirtualMachine) -> Rows:
             (tr("Buffer"), f"{settings.buffer_percent} %"),
             (tr("Weight"), str(settings.weight)),
         ]
+    return tuple(rows)
+
+
+def _parameters(cluster: Cluster, vm: VirtualMachine) -> Rows:
+    """Return what the simulation assumes of a guest. On a followed cluster, it would pass for its present load."""
+    if not is_simulated():
+        return ()
+    rows = list(_load_curves(cluster, vm))
     rows.append((tr("Memory writes"), sourced(format_rate(memory_writes(vm)), cluster, Input.MEMORY_WRITES, vm)))
     # Nothing tells how a real guest uses its memory, so its regions are made up.
-    if is_simulated() and not cluster.sources.is_recorded:
+    if not cluster.sources.is_recorded:
         for region in vm.memory.regions:
             text = tr(
                 "{size}, written at {rate}, {pattern}",
@@ -225,14 +236,10 @@ def _guest(cluster: Cluster, vm: VirtualMachine) -> Rows:
         (tr("Virtual processors"), sourced(str(vm.vcpus), cluster, Input.VM_PROCESSORS, vm)),
         (tr("Resource control"), resource_control),
         (tr("Processor compatibility"), _yes_or_no(vm.processor_compatibility)),
-        *_load_curves(cluster, vm),
     )
 
 
 def _load_curves(cluster: Cluster, vm: VirtualMachine) -> Rows:
-    """Return the rows of the simulated loads. A followed cluster has none: they would pass for its present load."""
-    if not is_simulated():
-        return ()
     load = vm.load
 
     def described(load_input: Input, curve: LoadCurve, usual: str) -> str:
@@ -241,10 +248,10 @@ def _load_curves(cluster: Cluster, vm: VirtualMachine) -> Rows:
     disk = load.disk_iops
     network = load.network_bytes_per_second
     return (
-        (tr("CPU usage"), described(Input.CPU_LOAD, load.cpu, f"{load.cpu.usual * 100:.0f} %")),
-        (tr("Memory demand"), described(Input.MEMORY_DEMAND, load.memory, f"{load.memory.usual * 100:.0f} %")),
-        (tr("Disk"), described(Input.DISK_LOAD, disk, tr("{iops} IOPS", iops=f"{disk.usual:,.0f}"))),
-        (tr("Network"), described(Input.NETWORK_LOAD, network, format_rate(network.usual))),
+        (tr("Usual CPU usage"), described(Input.CPU_LOAD, load.cpu, f"{load.cpu.usual * 100:.0f} %")),
+        (tr("Usual memory demand"), described(Input.MEMORY_DEMAND, load.memory, f"{load.memory.usual * 100:.0f} %")),
+        (tr("Usual disk load"), described(Input.DISK_LOAD, disk, tr("{iops} IOPS", iops=f"{disk.usual:,.0f}"))),
+        (tr("Usual network load"), described(Input.NETWORK_LOAD, network, format_rate(network.usual))),
     )
 
 

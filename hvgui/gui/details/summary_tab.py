@@ -1,4 +1,4 @@
-"""The Summary tab: the key values as tiles, and the properties."""
+"""The Summary or Properties tab: the key values as tiles, and the properties."""
 
 from __future__ import annotations
 
@@ -7,15 +7,12 @@ from typing import TYPE_CHECKING
 
 import shiboken6
 from PySide6.QtCore import Qt, Signal
-from PySide6.QtGui import QEnterEvent, QMouseEvent
+from PySide6.QtGui import QEnterEvent, QMouseEvent, QResizeEvent
 from PySide6.QtWidgets import QFrame, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import PageBackground
-from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
-from hvgui.gui.details.vm_findings import VmFindings
-from hvgui.gui.details.vm_outages import VmOutagesCard
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.protection import TonedText
 from hvgui.gui.model.labels.sources import SourcedText, marks_of
@@ -34,7 +31,6 @@ if TYPE_CHECKING:
 
 _TWO_COLUMNS_WIDTH = 780
 """Minimum width for showing cards side by side."""
-_GRAPHS_HEIGHT = 268
 _LONGEST_WORD = 24
 
 
@@ -43,8 +39,6 @@ class SummaryTab(QScrollArea):
 
     source_chosen = Signal(object)
     """Emitted with the mark of a figure whose source was clicked."""
-    finding_wanted = Signal(str)
-    """Emitted with the key of a finding of the Health tab."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -56,7 +50,6 @@ class SummaryTab(QScrollArea):
         self._captions: tuple[tuple[str, tuple[tuple[str, int], ...]], ...] | None = None
         self._columns = 0
         self._tiles: TileRow | None = None
-        self._graphs: GraphsTab | None = None
         self._cards: QWidget | None = None
         self._sections: tuple[Section, ...] = ()
         self._kind: Kind | None = None
@@ -66,8 +59,6 @@ class SummaryTab(QScrollArea):
         self._column.addStretch()  # Keeps the rest at the top until there are cards.
         self._content.setLayout(self._column)
         self.setWidget(self._content)
-        self.vm_findings: VmFindings | None = None
-        self.vm_outages: VmOutagesCard | None = None
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update all values."""
@@ -80,34 +71,39 @@ class SummaryTab(QScrollArea):
         captions = tuple(
             (heading, tuple((name, len(marks_of(value))) for name, value in rows)) for heading, rows in sections
         )
-        columns = 2 if self.viewport().width() >= _TWO_COLUMNS_WIDTH * text_scale(self) else 1
-        has_graphs = ref.kind is Kind.VM
-        is_other_layout = captions != self._captions or columns != self._columns
-        if is_other_layout or has_graphs is not (self._graphs is not None):
+        columns = self._fitting_columns()
+        if captions != self._captions or columns != self._columns:
             self._captions = captions
             self._columns = columns
-            self._build(cluster_view, has_graphs=has_graphs)
+            self._build()
             self._building.begin(self._building_cards(sections, columns), at_once=False)
             # On a new page, hardly anyone sees that the cards come a moment later.
             if not (Pacing.is_on and is_other_kind):
                 self._building.finish()
-        if self.vm_findings is not None:
-            self.vm_findings.show_ref(ref)
-        if self.vm_outages is not None:
-            self.vm_outages.show_ref(ref)
-        if self._graphs is not None:
-            self._graphs.setFixedHeight(round(_GRAPHS_HEIGHT * text_scale(self)))
-            self._graphs.show_ref(ref)
         self.show_tiles(cluster_view, ref)
         if not self._building.is_busy:
             self._show_values()
+
+    def _fitting_columns(self) -> int:
+        return 2 if self.width() >= _TWO_COLUMNS_WIDTH * text_scale(self) else 1
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Lay the cards out again. The first ones are built before the tab has its size."""
+        super().resizeEvent(event)
+        if self._sections and self._columns != self._fitting_columns():
+            self._columns = self._fitting_columns()
+            self._build()
+            self._building.begin(self._building_cards(self._sections, self._columns), at_once=False)
+            self._building.finish()
 
     def show_tiles(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update only the figures at the top, with their small graphs."""
         from hvgui.gui.details.tiles import tiles, trends  # noqa: PLC0415  a lab opens on its overview
 
         if self._tiles is not None:
-            self._tiles.show_tiles(tiles(cluster_view, ref), trends(cluster_view.bridge, ref))
+            values = tiles(cluster_view, ref)
+            self._tiles.setVisible(bool(values))
+            self._tiles.show_tiles(values, trends(cluster_view.bridge, ref))
 
     def _show_values(self) -> None:
         values = [value for _, rows in self._sections for _, value in rows]
@@ -117,7 +113,7 @@ class SummaryTab(QScrollArea):
             if label.text() != value:
                 _show_value(label, value)
 
-    def _build(self, cluster_view: ClusterView, *, has_graphs: bool) -> None:
+    def _build(self) -> None:
         """Create the widgets above the cards, and delete the cards.
 
         Widgets are created in their final parents, because Qt styles them again after a move.
@@ -126,19 +122,7 @@ class SummaryTab(QScrollArea):
             from hvgui.gui.details.tiles import TileRow  # noqa: PLC0415
 
             self._tiles = TileRow(self._content)
-            self._tiles.source_chosen.connect(self.source_chosen)
-            self.vm_findings = VmFindings(cluster_view, self._content)
-            self.vm_findings.finding_wanted.connect(self.finding_wanted)
-            self._column.insertWidget(0, self.vm_findings)
-            self.vm_outages = VmOutagesCard(cluster_view, self._content)
-            self._column.insertWidget(1, self.vm_outages)
-            self._column.insertWidget(2, self._tiles)
-        if has_graphs and self._graphs is None:
-            self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE, self._content)
-            self._column.insertWidget(3, self._graphs)
-        elif not has_graphs and self._graphs is not None:
-            shiboken6.delete(self._graphs)
-            self._graphs = None
+            self._column.insertWidget(0, self._tiles)
         if self._cards is not None:
             shiboken6.delete(self._cards)
             self._cards = None

@@ -7,31 +7,27 @@ from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
-from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
-    MEMORY_DEMAND,
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import vms_on_switch
-from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_starving, looks_short
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import (
     format_bytes,
-    format_compared_bytes,
     format_link_speed,
     format_rate,
     format_seconds,
@@ -42,21 +38,18 @@ from hvgui.gui.model.labels.figures import is_latency_assumed, is_sample_assumed
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import lacking_nodes, switch_of
 from hvgui.gui.model.labels.nodes import is_load_unknown
-from hvgui.gui.model.labels.sources import SourceMark, mark_of_sample
 from hvgui.gui.model.labels.states import count_or_dash, part_of, percent, rate_or_dash
 from hvgui.gui.model.labels.storage import coordinator_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
-from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.painting import line_pen, smooth_painter
 from hvgui.gui.style.theme import colors, set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.network_columns import latency_text
 from hvgui.gui.tables.node_columns import is_measured, memory_used_bytes, node_cpu
 from hvgui.gui.tables.table_model import sampled
-from hvgui.gui.widgets.controls import Label, hbox, spring, vbox
-from hvgui.gui.widgets.source_tag import SourceTag
+from hvgui.gui.widgets.controls import Label, hbox, vbox
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
@@ -66,7 +59,6 @@ if TYPE_CHECKING:
 _MIN_TILES = 3
 _MAX_TILES = 5
 _GAP = 8
-_TAG_GAP = 4
 _FRAME_WIDTH = 26
 """Margins and border."""
 
@@ -84,7 +76,6 @@ class ValueTile(msgspec.Struct, frozen=True):
     tone: Tone | None = None
     trend: str = ""
     """Which of the object's `trends` is drawn beside it, or empty for none."""
-    mark: SourceMark | None = None
     full: float = 0.0
     """The value that fills that graph. 0 for one without a limit."""
 
@@ -92,8 +83,6 @@ class ValueTile(msgspec.Struct, frozen=True):
         """Return the tile of a value that may rest on a stand-in. The caption has the room for the mark."""
         if not is_assumed or self.figure == "–":
             return self
-        if self.mark is not None and self.mark.source.is_stand_in:
-            return replace(self, tone=None)  # Its tag says it.
         return replace(self, caption=marked(self.caption), tone=None)
 
 
@@ -103,7 +92,7 @@ def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
         case Kind.CLUSTER:
             return _cluster(cluster_view)
         case Kind.VM:
-            return _vm(cluster_view, ref)
+            return ()  # Its figures are on its Summary.
         case Kind.NODE:
             return _node(cluster_view, ref)
         case _:
@@ -141,48 +130,6 @@ def _cluster_memory(cluster_view: ClusterView) -> ValueTile:
     used_bytes = sum(memory_used_bytes(cluster_view, node_ref(node.id)) for node in nodes)
     installed_bytes = sum(node.memory_bytes for node in nodes)
     return ValueTile(tr("Memory in use"), part_of(used_bytes, installed_bytes) if nodes else "–")
-
-
-def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
-    vm = cluster_view.cluster.vms[ref.vm]
-    cpu = demand = iops = -1.0
-    if vm.state.holds_memory:
-        cpu = sampled(cluster_view, "vm_cpu_share", vm.id)
-        demand = sampled(cluster_view, "vm_memory_demand_bytes", vm.id)
-        iops = sampled(cluster_view, "vm_iops", vm.id)
-    disk_figure = tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–"
-    by_input = {
-        Input.CPU_LOAD: ValueTile(tr("CPU usage"), percent(cpu)),
-        Input.MEMORY_DEMAND: _vm_memory(vm, demand),
-        Input.DISK_LOAD: ValueTile(tr("Disk"), disk_figure, trend="disk"),
-        Input.CLIENTS: ValueTile(tr("Clients"), f"{vm.clients.connections:,}"),
-    }
-    if not is_simulated() or not counts_clients(cluster_view.cluster, (vm.id,)):
-        del by_input[Input.CLIENTS]
-    if not is_simulated():
-        if demand < 0 <= cpu:  # Hyper-V only knows the demand of a VM with Dynamic Memory.
-            by_input[Input.MEMORY_DEMAND] = ValueTile(tr("Assigned memory"), format_bytes(vm.assigned_bytes))
-        return tuple(by_input.values())
-    cluster = cluster_view.cluster
-    tagged = {what: replace(tile, mark=mark_of_sample(cluster, what, vm)) for what, tile in by_input.items()}
-    tagged[Input.MEMORY_DEMAND] = tagged[Input.MEMORY_DEMAND].marked(rests_on_stand_in(cluster, vm, *MEMORY_DEMAND))
-    return tuple(tagged.values())
-
-
-def _vm_memory(vm: VirtualMachine, demand_bytes: float) -> ValueTile:
-    """Return the memory tile. A guest can demand more than it has, but not use it."""
-    assigned_bytes = vm.assigned_bytes
-    if demand_bytes < 0 or not assigned_bytes:
-        return ValueTile(tr("Memory in use"), "–")
-    demand = format_bytes(demand_bytes)
-    assigned = format_bytes(assigned_bytes)
-    if is_starving(demand_bytes, assigned_bytes):
-        assigned, demand = format_compared_bytes(assigned_bytes, demand_bytes)
-        figure = tr("{assigned}, needs {demand}", demand=demand, assigned=assigned)
-        rating = SHORTAGE_RATING if looks_short(vm, demand_bytes, assigned_bytes) else None
-        return ValueTile(tr("Memory in use"), figure, rating)
-    figure = tr("{demand} of {assigned}", demand=demand, assigned=assigned)
-    return ValueTile(tr("Memory in use"), figure)
 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
@@ -293,9 +240,7 @@ class TileWidget(QFrame):
         self.setProperty("role", "tile")
         self._caption = Label(parent=self, tone=Ink.MUTED)
         self._figure = Label(parent=self, role="figure")
-        self.tag = SourceTag(self)
-        self.tag.hide()
-        column = vbox(hbox(self._caption, self.tag, spring(), spacing=_TAG_GAP), self._figure, spacing=1)
+        column = vbox(self._caption, self._figure, spacing=1)
         self.graph = TrendGraph(self)
         self.graph.hide()
         self.setLayout(hbox((column, 1), self.graph, margins=(12, 7, 12, 8), spacing=_GAP))
@@ -312,21 +257,17 @@ class TileWidget(QFrame):
         if tile == self._shown:
             return
         set_tone(self._figure, tile.tone)
-        if self._shown is None or tile.caption != self._shown.caption or tile.mark != self._shown.mark:
+        if self._shown is None or tile.caption != self._shown.caption:
             self.setMinimumWidth(0)
         self._shown = tile
         self._caption.setText(tile.caption)
         self._figure.setText(tile.figure)
-        self.tag.show_mark(tile.mark)
         self.setAccessibleName(f"{tile.caption}: {tile.figure}")
         self._widen()
 
     def _widen(self) -> None:
         """Grow with the value and never shrink, so that the row doesn't jump every second."""
-        caption_width = self._caption.sizeHint().width()
-        if self._shown is not None and self._shown.mark is not None:
-            caption_width += _TAG_GAP + self.tag.sizeHint().width()
-        text_width = max(caption_width, self._figure.sizeHint().width())
+        text_width = max(self._caption.sizeHint().width(), self._figure.sizeHint().width())
         self.setMinimumWidth(max(self.minimumWidth(), text_width + _FRAME_WIDTH))
 
     def event(self, event: QEvent) -> bool:
@@ -345,14 +286,9 @@ class TileRow(QWidget):
     well.
     """
 
-    source_chosen = Signal(object)
-    """Forwards `chosen` of the tiles' tags."""
-
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self._tiles = tuple(TileWidget(self) for _ in range(_MAX_TILES))
-        for tile in self._tiles:
-            tile.tag.chosen.connect(self.source_chosen)
         self._row = hbox(*((tile, 1) for tile in self._tiles), margins=0, spacing=8)
         self.setLayout(self._row)
         self._tile_count = 0
@@ -390,14 +326,9 @@ def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
     """Return the last minute of an object's values, by the names that its tiles use."""
     # This imports numpy, which the first paint must not wait for.
     from hvgui.gui.measurements.history import history_of  # noqa: PLC0415
-    from hvgui.gui.measurements.metric_history import StoredMetrics  # noqa: PLC0415
 
     history = history_of(bridge)
     since = history.now_seconds - _TREND_SECONDS
-    if ref.kind is Kind.VM:
-        # Its processors and its memory have large graphs right below the tiles.
-        disk_times, iops, _ = history.seen(StoredMetrics.VM_DISKS, ref.vm, since)
-        return {"disk": _last_minute(disk_times, iops)}
     if ref.kind is Kind.NODE:
         times, cpu, memory, sent, _ = history.node_series(ref.node, since)
         return {

@@ -6,29 +6,19 @@ from functools import partial
 
 from PySide6.QtWidgets import QFrame, QWidget
 
-from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.incident import IncidentAccount, VmOutage, WhatHappened
+from hvgui.cluster.results.incident import IncidentAccount, VmOutage
 from hvgui.cluster.results.incident_text import incident_title, vm_sentence
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.features.history.incidents.moments import is_in_lab_time, lab_time_text, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.vm_marks import outages_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, show_first, spring, vbox
 
 _FIRST_LINES = 2
 _MORE_LINES = 20
 """How many lines a click on Show more adds."""
-
-
-def outages_of(happened: WhatHappened, vm: VirtualMachine) -> list[tuple[IncidentAccount, VmOutage]]:
-    """Return the interruptions of a VM, the newest first. Logs may only know its name."""
-    return [
-        (account, outage)
-        for account in reversed(happened.incidents)
-        for outage in account.vms
-        if outage.vm == vm.id or (outage.vm is None and outage.name == vm.name)
-    ]
 
 
 class _OutageLine(QWidget):

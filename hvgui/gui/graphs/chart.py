@@ -52,7 +52,6 @@ from hvgui.gui.widgets.controls import enable_unless, hbox, vbox
 
 _PIXELS_PER_TICK = 76
 _PIXELS_PER_ROW = 17
-_MIN_HEIGHT = 64
 _BESIDE_GAP = 14
 _SPACING = 1
 _SHRINK_BELOW = 0.4
@@ -99,6 +98,9 @@ class Chart(Graph, QWidget):
 
     present_seconds: float | None = None
     """The moment that the time axis calls "now". Without one, the axis shows the clock."""
+
+    min_plot_pixels = 64
+    """The least height of the area with the lines, together with its ruler."""
 
     has_time_ruler = True
     """False for a chart above another one with the same time axis. Set it before the chart is shown."""
@@ -164,7 +166,7 @@ class Chart(Graph, QWidget):
     def set_min_plot_height(self, pixels: int) -> None:
         """Set how high the area with the lines has to be."""
         ruler_height = self.fontMetrics().height() + 5
-        self._min_height = max(_MIN_HEIGHT, pixels + ruler_height)
+        self._min_height = max(self.min_plot_pixels, pixels + ruler_height)
         self._apply_min_height()
 
     def _apply_min_height(self) -> None:

@@ -23,6 +23,9 @@ class ColorRole(enum.Enum):
     BLACKOUT = "blackout"
     PAUSE = "pause"
     """The end of a live migration, which is no cause for alarm."""
+    RESTART = "restart"
+    """A short stop on purpose."""
+    OUTAGE = "outage"
     STALL = "stall"
     STEP = "step"
 
@@ -34,6 +37,8 @@ _LIGHT_AND_DARK = {
     ColorRole.LIMIT: ("#6b6f78", "#a2a9b5"),
     ColorRole.BLACKOUT: ("#b3261e", "#ff7b72"),
     ColorRole.PAUSE: ("#7b4bb7", "#c3a2f5"),
+    ColorRole.RESTART: ("#9a5b00", "#f0b84e"),
+    ColorRole.OUTAGE: ("#b3261e", "#ff7b72"),
     ColorRole.STALL: ("#a05195", "#dd9bd3"),
     ColorRole.STEP: ("#1f5fbf", "#74aaf7"),
 }
@@ -59,8 +64,16 @@ HUE_OF_ROLE = {
 }
 """The one of `HUES` that is closest to the color of a line."""
 _BAND_OPACITY = {ColorRole.STEP: 26, ColorRole.BLACKOUT: 110, ColorRole.PAUSE: 110, ColorRole.STALL: 110}
+_AMBER = "#f0a010"
+"""The color of a restart's words is dark enough to be read, and would make its band brown."""
 _STACK_SHADES = (0.46, 0.24, 0.35, 0.57)
-_WIDE_BAND_OPACITY = {ColorRole.STEP: 26, ColorRole.BLACKOUT: 44, ColorRole.PAUSE: 60, ColorRole.STALL: 60}
+_WIDE_BAND_OPACITY = {
+    ColorRole.STEP: 26,
+    ColorRole.BLACKOUT: 44,
+    ColorRole.PAUSE: 60,
+    ColorRole.STALL: 60,
+    ColorRole.OUTAGE: 28,
+}
 
 
 def line_color(role: ColorRole) -> QColor:
@@ -77,7 +90,7 @@ def grid_color() -> QColor:
 
 def band_color(role: ColorRole, *, strong: bool = True, wide: bool = False) -> QColor:
     """Return the translucent color of an area. Every other pass and large areas are paler."""
-    color = line_color(role)
+    color = QColor(_AMBER) if role is ColorRole.RESTART else line_color(role)
     opacity = (_WIDE_BAND_OPACITY if wide else _BAND_OPACITY).get(role, 40)
     color.setAlpha(opacity if strong else opacity // 3)
     return color

@@ -97,6 +97,13 @@ class GraphHistory(QObject):
         """Return times in seconds and the measurements of a VM since it was created."""
         return self.seen(StoredMetrics.VMS, vm, since_seconds)
 
+    def owners_of(self, vm: VmId, since_seconds: float) -> Line:
+        """Return times in seconds, and the ID of the node that a VM was on."""
+        (times,) = self.vms.series(0, (), since_seconds)
+        recent = without_unknown((times, self.rings.owners.of_vm(vm, times)))
+        times, owners = self.up_to_now(*self._past_since(since_seconds).preceding(("vm_owner_node",), vm, recent))
+        return times, owners
+
     def memory_by_vm(self, node: NodeId, since_seconds: float) -> MemoryByVm:
         """Return the memory that each VM had on a node, whichever node it's on now.
 

@@ -14,7 +14,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.results.metrics import DiskActivity, MeasuredDisks, MetricsSample
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.measurements.recordings import StreamHistory
 from hvgui.gui.measurements.ring_buffers import BlockRing, Series
@@ -50,6 +50,7 @@ class StoredMetrics(enum.Enum):
     VMS = ("vm_cpu_share", "vm_cpu_wanted_share", "vm_memory_bytes", "vm_memory_demand_bytes")
     VM_MEMORY = ("vm_memory_target_bytes", "vm_memory_balloon_bytes")
     VM_DISKS = ("vm_iops", "vm_iops_wanted")
+    VM_NETWORK = ("vm_sent_bytes_per_second",)
     LUNS = ("lun_iops", "lun_bytes_per_second", "lun_latency_seconds")
     VOLUMES = (
         "volume_iops",
@@ -283,6 +284,17 @@ class OwnerHistory:
         while self._moves and self._moves[-1].seconds > time_seconds:
             last = self._moves.pop()
             self._owners[last.vms] = last.left
+
+    def of_vm(self, vm: VmId, times: Series) -> Series:
+        """Return the ID of a VM's owner at each of the ascending times. NaN: it didn't exist."""
+        owners = np.full(len(times), float(self._owners[vm] if vm < len(self._owners) else _NO_OWNER))
+        for move in reversed(self._moves):
+            if not len(times) or move.seconds <= times[0]:
+                break
+            place = move.vms.searchsorted(vm)
+            if place < len(move.vms) and move.vms[place] == vm:
+                owners[: times.searchsorted(move.seconds)] = move.left[place]
+        return np.where(owners == _NO_OWNER, np.nan, owners)
 
     def on_node(self, node: NodeId, times: Series) -> tuple[NDArray[np.int64], NDArray[np.bool_]]:
         """Return the VMs that a node owned at any of the ascending times, and an ownership mask: (times, VMs)."""

@@ -28,6 +28,7 @@ from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.shown_incidents import ShownIncidents
 from hvgui.gui.model.task_log import TaskLog
+from hvgui.gui.model.vm_marks import VmMarkLog
 from hvgui.gui.style.translate import tr
 from hvgui.lab.incidents.incident_log import IncidentLog
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, CommandMark, Frame, Opening, Pace, Receipt, Timeline
@@ -124,6 +125,8 @@ class Bridge(QObject):
     """Emits the speed of the simulation."""
     about_to_submit = Signal(object)
     """Emitted with the requests of `submit_all`, before the lab gets them."""
+    speed_selected = Signal()
+    """Emitted when the user selects a speed, even the one that the clock has."""
     request_sent = Signal()
     """Emitted when a request is on its way, before any answer."""
     request_refused = Signal(object)
@@ -182,6 +185,7 @@ class Bridge(QObject):
         self.opening_ended: tuple[EndedTask, ...] = opening.ended
         """The last tasks that had finished by then."""
         self.task_log = TaskLog(self.cluster, opening.ended, opening.events)
+        self.vm_marks = _marks_at(opening)
         self.random_key = opening.random_key
         self.earlier_events: tuple[Event, ...] = opening.earlier
         self.incidents = self._incidents_at(opening)
@@ -427,6 +431,7 @@ class Bridge(QObject):
             self.revision += 1
         if frame.events or frame.ended_tasks:
             self.incidents.take(self.cluster, frame.events, frame.ended_tasks)
+            self.vm_marks.take(frame.events, frame.ended_tasks)
         pace_differs = frame.pace != self.pace
         self.pace = frame.pace
         if frame.timeline is not None:
@@ -445,6 +450,11 @@ class Bridge(QObject):
             self.timeline_changed.emit(frame.timeline)
         self.frame_arrived.emit(frame)
 
+    def select_speed(self, speed: float) -> None:
+        """Set the speed for the user, whose choice wins over that of a job."""
+        self.speed_selected.emit()
+        self.session.set_speed(speed)
+
     def pause(self, cause: str) -> None:
         """Pause the clock. The window shows the cause after "Clock paused"."""
         self.expect_pause(cause)
@@ -461,6 +471,7 @@ class Bridge(QObject):
         self.latest = None
         self.commands_of_work = {}  # After an undo, other work gets the same IDs.
         self.task_log = TaskLog(self.cluster, opening.ended, opening.events)
+        self.vm_marks = _marks_at(opening)
         self.opening_events = opening.events
         self.opening_ended = opening.ended
         self.earlier_events = opening.earlier
@@ -512,6 +523,10 @@ class Bridge(QObject):
         if len(done) == _MAX_REPORTED or (done and has_more):
             self._timer.wake()
         return done
+
+
+def _marks_at(opening: Opening) -> VmMarkLog:
+    return VmMarkLog((*opening.earlier, *opening.events), (ended.task for ended in opening.ended))
 
 
 def _call_reporting_errors(slot: Callable[[Future[Any]], None], future: Future[Any]) -> None:

@@ -157,7 +157,6 @@ class ClusterView(QObject):
     def _begin(self) -> None:
         vms = self.cluster.vms.values()
         self.progress: dict[TaskId, MigrationProgress] = {}
-        self._last_event_ns: dict[VmId | None, int] | None = None
         self._has_vm_changed = False
         self._unanswered = {node.id for node in self.cluster.nodes.values() if node.unanswered_since_ns is not None}
         self._owners = {vm.id: vm.owner for vm in vms}
@@ -313,17 +312,6 @@ class ClusterView(QObject):
         )
         self._turns = -1
         self.flush()
-
-    def undisturbed_since_ns(self, vm: VmId) -> int:
-        """Return the latest moment at which a VM without `started_ns` can have started. Labs of 0.10 lack it."""
-        events = self.bridge.opening_events
-        if self._last_event_ns is None:
-            self._last_event_ns = {event.vm: event.time_ns for event in events}
-        if vm in self._last_event_ns:
-            return self._last_event_ns[vm]
-        if events and events[0].serial > 1:  # Its start may be among the events that are left out.
-            return events[0].time_ns
-        return 0
 
     def _on_seen_changed(self, is_seen: bool) -> None:
         self._timer.set_interval(REFRESH_MS if is_seen else _UNSEEN_REFRESH_MS)

@@ -133,7 +133,7 @@ def _uptime(view: ClusterView, vm: VirtualMachine) -> FactValue:
         return FactValue(tr("{span} when read", span=format_seconds(read_seconds)), read_seconds)
     if is_imported(view.cluster):
         return _unknown()
-    return _time_in_lab(in_seconds(view.time_ns - view.undisturbed_since_ns(vm.id)))
+    return _time_in_lab(in_seconds(view.time_ns - view.bridge.vm_marks.latest_boot_ns(vm, view.time_ns)))
 
 
 def _time_in_lab(seconds: float) -> FactValue:

@@ -16,6 +16,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import as_file_name
 from hvgui.exchange.building.sample_editions import newest_edition
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
 from hvgui.gui.features.migration.commands import open_migrate
@@ -365,6 +366,10 @@ class WindowServices(QObject):
             self._window.controls.run_on(f"{command_id}#{page}", refs)
         else:
             self._window.registry.give(BY_ID[command_id], page)
+
+    def why_unavailable(self, command_id: str, refs: tuple[Ref, ...]) -> str:
+        """Return why the command of another feature can't run on some objects, or an empty string."""
+        return availability_of(BY_ID[command_id], self._window.context.about(refs)).reason
 
     def correct_input(self, mark: SourceMark) -> None:
         """Open the dialog that corrects an input that was estimated or assumed."""

@@ -80,6 +80,7 @@ QUANTITIES: tuple[tuple[str, float], ...] = (
     ("vm_memory_balloon_bytes", MIB),
     ("vm_iops", 0.1),
     ("vm_iops_wanted", 0.1),
+    ("vm_sent_bytes_per_second", 1000.0),
 )
 """Columns of a sample that are saved per VM, each with its step. Add new ones at the end, and never remove any."""
 _STEPS = np.array([[step] for _, step in QUANTITIES])

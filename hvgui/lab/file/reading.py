@@ -43,7 +43,7 @@ from hvgui.lab.file.schema import (
     version_of,
 )
 from hvgui.lab.file.upgrade import upgrade_in_memory
-from hvgui.lab.incidents.event_codes import CAUSES, NEEDED_CODES, file_began_mark, left_out_mark
+from hvgui.lab.incidents.event_codes import CAUSES, NEEDED_CODES, OF_VM_GRAPHS, file_began_mark, left_out_mark
 from hvgui.lab.messages.errors import DamagedLabError, LabError, RestoreCanceledError, UnwritableLabError
 from hvgui.requests.catalogue import AnyRequest
 from hvgui.requests.core.request import Request
@@ -397,15 +397,16 @@ def _events_before(connection: sqlite3.Connection, line: Line, last: tuple[Event
 
 
 def _needed_events(connection: sqlite3.Connection, line: Line, before_serial: int) -> Generator[Event]:
-    """Yield the events before a serial that incidents need, newest first."""
+    """Yield the events before a serial that incidents and the marks of graphs need, newest first."""
     from_serial = before_serial - _SEARCHED_EVENTS
-    placeholders = ", ".join("?" * len(NEEDED_CODES))
+    codes = NEEDED_CODES | OF_VM_GRAPHS
+    placeholders = ", ".join("?" * len(codes))
     for segment in line:
         rows = connection.execute(
             f"{SELECT_EVENTS} WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
             f" AND (code IN ({placeholders}) OR instr(details, '\"reason\"')"
             " OR instr(details, '\"disconnected\"') OR instr(details, '\"reconnected\"')) ORDER BY serial DESC",
-            (segment.branch, segment.until_ns, before_serial, from_serial, *NEEDED_CODES),
+            (segment.branch, segment.until_ns, before_serial, from_serial, *codes),
         )
         with contextlib.closing(rows):
             yield from map(event_of, rows)

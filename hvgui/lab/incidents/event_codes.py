@@ -184,6 +184,19 @@ LEFT_OUT = "events-left-out"
 """Not an event, but a mark before the first one: nothing is known up to its time."""
 FILE_BEGAN = "file-began"
 """Another mark: the lab was saved without the history before this time."""
+OF_VM_GRAPHS = frozenset(
+    {
+        "load-changed",
+        "move-storage-succeeded",
+        "paused",
+        "reset",
+        "restart-with-memory-cancelled",
+        "restart-with-memory-failed",
+        "restart-with-memory-succeeded",
+        "snapshot-applied",
+    }
+)
+"""What no incident depends on, but the graphs of a VM mark. A lab that is opened reads them with the next."""
 NEEDED_CODES = frozenset[str]().union(
     {"cluster-stopped", "drain-began", "maintenance-began", "failed-back", "quarantine-ended", "server-left"},
     {"preempted", "failover-failed", "failover-pending", "shutdown-began"},

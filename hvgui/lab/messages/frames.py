@@ -253,6 +253,7 @@ class VmFigures(msgspec.Struct, frozen=True, eq=False):
     memory_balloon_bytes: NDArray[np.float64] = msgspec.field(default_factory=_no_values)
     iops: NDArray[np.float64] = msgspec.field(default_factory=_no_values)
     iops_wanted: NDArray[np.float64] = msgspec.field(default_factory=_no_values)
+    sent_bytes_per_second: NDArray[np.float64] = msgspec.field(default_factory=_no_values)
 
 
 class MemoryByVm(msgspec.Struct, frozen=True, eq=False):

@@ -77,6 +77,7 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
             {vm.id: latencies[guid] for vm in record.vms if (guid := vm.guid.lower()) in latencies},
         ),
         vm_copy_bytes_per_second=vms.unknown(),
+        vm_sent_bytes_per_second=vms.unknown(),
     )
 
 

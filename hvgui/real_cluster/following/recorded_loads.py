@@ -67,6 +67,7 @@ def vm_figures(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigu
         unknown,
         iops,
         unknown,
+        unknown,
     )
 
 

@@ -17,12 +17,12 @@ _PACKAGE = Path(hvgui.__file__).parent
 _DIAGRAMS = {
     *("CardsCanvas", "ChainPicture", "ClientPicture", "DriveCards", "GuestScreen", "ImportCards", "NetworkMap"),
     *("ProcessorPicture", "StoragePathsPicture", "RoutePicture", "SlotCards", "AccessPathPicture", "ValidationMap"),
-    *("VoteDiagram", "WiringPicture", "FeatureTable", "SwitchPicture", "DottedPicture"),
+    *("VoteDiagram", "WiringPicture", "FeatureTable", "SwitchPicture", "DottedPicture", "SmallGuestScreen"),
 }
 """They show objects and how they are connected, and no values on a scale."""
 _LISTS = {"BusyList", "DiskBars", "StorageBars"}
 """Their rows have the menus of their objects."""
-_PARTS_OF_A_CHART = {"BalloonGauge"}
+_PARTS_OF_A_CHART = {"BalloonGauge", "StoryStrip"}
 _COLOR = re.compile(r"\b(blue|red|green|amber|yellow|orange|gr[ae]y|purple|violet|pink|brown)\b", re.IGNORECASE)
 _NO_COLOR = re.compile(r"red hat|blue screen", re.IGNORECASE)
 

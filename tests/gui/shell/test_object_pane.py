@@ -14,11 +14,9 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, TaskId
-from hvgui.gui.details.graphs_tab import GraphsTab
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.status_details import StepMeter
 from hvgui.gui.details.tiles import TileWidget
-from hvgui.gui.graphs.pages.metric_panels import SummaryGraphs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
@@ -345,9 +343,8 @@ def test_summary_keeps_its_graphs_in_a_low_window(
     vm = max(office_bridge.cluster.vms.values(), key=lambda one: one.assigned_bytes)
     _reveal(window, vm_ref(vm.id))
     QApplication.processEvents()
-    assert page.details.summary.findChild(GraphsTab).isVisible()
-    qtbot.waitUntil(lambda: page.details.summary.findChild(SummaryGraphs) is not None)
-    assert page.details.summary.findChild(SummaryGraphs).memory.style_of_chart.min_top == vm.assigned_bytes
+    qtbot.waitUntil(lambda: page.details.vm_page.history is not None)
+    assert all(chart.isVisible() for chart in page.details.vm_page.history.charts)
     page.details.summary.show_ref(window.context.required_view, node_ref(vm.owner))
     processor = page.details.summary.findChild(TileWidget)
     processor.show_trend((0.08, 0.08))

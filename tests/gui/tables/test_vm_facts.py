@@ -71,7 +71,8 @@ def test_table_and_page_show_the_same(office_facts: ClusterView, name: str, expe
     page = dict(dict(properties(office_facts, table.rows[0]))["At a glance"])
     for column, text in expected.items():
         assert table.index(0, COLUMNS.index(column)).data() == text
-        assert page[table.headerData(COLUMNS.index(column), Qt.Orientation.Horizontal)] == (text or "–")
+        if column not in ("iops", "latency"):  # The page has graphs of these.
+            assert page[table.headerData(COLUMNS.index(column), Qt.Orientation.Horizontal)] == (text or "–")
 
 
 @pytest.mark.quick_cases("10.7.0.1-ERP WEB")

@@ -109,7 +109,7 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     select_object(app, vm_ref(vm))
     story.details.open_tab("summary")
     findings.select(story.monitor.report.findings[-1].key)
-    press(qtbot, story.details.summary.vm_findings, "show in health")
+    press(qtbot, story.details.vm_page.findings, "show in health")
     assert (story.details.tabs.currentWidget(), findings.selected) == (story.details.health, _ISO)
     row = findings.rows[_ISO]
     assert row.accessibleName().startswith("Critical: APP07")

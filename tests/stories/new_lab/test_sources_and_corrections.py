@@ -57,7 +57,7 @@ def _tags(app: Application, ref: Ref | None = None, what: str = "") -> list[Sour
     assert app.window.panes is not None
     if ref is not None:
         select_object(app, ref)
-        app.window.panes.details.open_tab("summary")
+        app.window.panes.details.open_tab("properties" if ref.kind is Kind.VM else "summary")
     finish_deferred_work()
     found = app.window.panes.details.summary.findChildren(SourceTag)
     return [tag for tag in found if not tag.isHidden() and tag.objectName().endswith(what)]

@@ -99,7 +99,7 @@ def test_a_dialog_closes_with_its_vm_and_says_so(qtbot: QtBot, furnished: Furnis
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("tab", ["Summary", "Graphs", "Snapshots", "Disks"])
+@pytest.mark.parametrize("tab", ["Summary", "Graphs", "Snapshots", "Disks", "Properties"])
 def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnished: Furnish, tab: str) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
@@ -181,7 +181,7 @@ def test_duplicate_guests_on_one_network_are_marked_until_one_stops(qtbot: QtBot
     assert "The computer name VM00 and the SID are also used by" in tip
     assert "Generalize the guest with Sysprep, or shut it down" in tip
     reveal(panes, vm_ref(OTHER))
-    _tab(app, "Summary")
+    _tab(app, "Properties")
     summary = panes.details.findChildren(SummaryTab)[0]
     said = {one.property("caption"): one.text() for one in summary._values}
     assert said["SID"] == sid_of(bridge.cluster.vms[VM])

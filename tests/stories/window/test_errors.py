@@ -16,6 +16,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.gui.details import status_line
 from hvgui.gui.details.summary_tab import SummaryTab
+from hvgui.gui.details.vm.page import VmPage
 from hvgui.gui.features.storage.volume.tab import VolumeTab
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
@@ -76,7 +77,8 @@ def test_files_tab_follows_a_volume_that_holds_all_vms(qtbot: QtBot, app: Applic
     [
         (_VOLUME, "table files", RecordTable, "_may_rearrange"),
         (_VOLUME, "", VolumeTab, "_show_reach"),
-        (_VM, "summary", SummaryTab, "show_ref"),
+        (_VM, "summary", VmPage, "show_ref"),
+        (_VM, "properties", SummaryTab, "show_ref"),
     ],
 )
 def test_error_is_told_once_and_stops_its_page(

@@ -41,7 +41,7 @@ def test_made_up_lab_has_no_empty_rows_and_no_readings(app):
     context = app.window.context
     rows = [row for _, section in properties(context.required_view, vm_ref(0)) for row in section]
     assert [caption for caption, value in rows if value in ("None", "Not simulated")] == ["Notes"]
-    assert [tile.trend for tile in tiles(context.required_view, vm_ref(0)) if tile.trend] == ["disk"]
+    assert tiles(context.required_view, vm_ref(0)) == ()
     assert all(missing_feature_reason(BY_ID[command], context) for command in ("file.read-again", "file.readings"))
 
 

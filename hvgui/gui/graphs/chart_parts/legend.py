@@ -77,6 +77,11 @@ class Legend(QWidget):
             entry.widest = max(entry.widest, figure or "", key=self._bold_metrics.horizontalAdvance)
         self._fit()
 
+    def forget_widths(self) -> None:
+        """Stop keeping room for earlier values, because the chart shows another object."""
+        for entry in self._entries:
+            entry.widest = entry.figure or ""
+
     def figures(self) -> dict[str, str]:
         """Return the values by the names of their lines."""
         return {entry.style.name: entry.figure for entry in self._entries if entry.figure is not None}
@@ -166,6 +171,8 @@ def paint_sample(painter: QPainter, style: LineStyle, place: int, left: float, m
     """Paint how a line looks. `place`: its position among the lines."""
     color = line_color(style.role)
     square = QRectF(left + SAMPLE_WIDTH - _BOX_SIDE, middle - _BOX_SIDE / 2, _BOX_SIDE, _BOX_SIDE)
+    if style.is_figure_only:
+        return
     if style.stacked:
         painter.fillRect(square, stack_color(style.role, place, style.hue, is_forecast=style.dashed))
     elif style.is_band:

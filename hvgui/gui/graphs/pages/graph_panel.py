@@ -36,6 +36,7 @@ PAGE_PLOT_HEIGHT = 200
 """The least height in pixels of the area with the lines, on a page."""
 SPANS_SECONDS = (60.0, 600.0, 3600.0)
 """The time spans to choose from: one minute, ten minutes, one hour."""
+SPAN_LABELS = ("1 min", "10 min", "1 h")
 _LONG_SPANS_SECONDS = (86_400.0, 7 * 86_400.0, math.inf)
 """Further spans, for a followed cluster that is being recorded. They end at the beginning of the recording."""
 
@@ -94,7 +95,7 @@ class GraphPanel(PageBackground):
 
     def offer_spans(self) -> None:
         """Let the user select the time span, which is remembered for all panels."""
-        for seconds, label in zip(SPANS_SECONDS, ("1 min", "10 min", "1 h"), strict=True):
+        for seconds, label in zip(SPANS_SECONDS, SPAN_LABELS, strict=True):
             self.choice.addItem(tr(label), seconds)
         if self._recorded_seconds() is not None:
             for seconds, label in zip(_LONG_SPANS_SECONDS, ("1 day", "1 week", "Whole recording"), strict=True):

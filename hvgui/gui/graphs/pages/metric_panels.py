@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -22,22 +21,18 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.cards.panels import Panel
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.chart import Chart, share_time_axis
+from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.mark_bands import labeled_bands, marks_in_view
 from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, series_of, stream_style
-from hvgui.gui.graphs.pages.chart_gallery import PANEL_MARGINS
-from hvgui.gui.graphs.pages.graph_panel import PAGE_PLOT_HEIGHT, GraphPanel
+from hvgui.gui.graphs.pages.graph_panel import GraphPanel
 from hvgui.gui.graphs.plotting.plot import ChartStyle, Drawing, LineStyle, ShadedBand
-from hvgui.gui.measurements.history import GraphHistory
 from hvgui.gui.measurements.metric_history import StoredMetrics
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Series
 from hvgui.gui.model.labels.figures import is_latency_assumed, is_sample_assumed
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -58,7 +53,8 @@ def _memory_style(lines: tuple[LineStyle, ...], min_top_bytes: float) -> ChartSt
     return ChartStyle(tr("Memory"), Quantity.BYTES, lines, min_top=min_top_bytes)
 
 
-def _mark_loads(cluster: Cluster, vm: VirtualMachine, cpu: Chart, memory: Chart) -> None:
+def mark_loads(cluster: Cluster, vm: VirtualMachine, cpu: Chart, memory: Chart) -> None:
+    """Say in the titles of a VM's charts whether their loads are assumed or estimated."""
     cpu.mark_as_assumed(is_sample_assumed(cluster, vm, Input.CPU_LOAD))
     is_estimated = is_simulated() and source_of(cluster, Input.MEMORY_DEMAND, vm) is Source.ESTIMATED
     memory.mark_as_assumed(is_sample_assumed(cluster, vm, *MEMORY_DEMAND), is_estimated=is_estimated)
@@ -83,9 +79,9 @@ class MetricsPanel(GraphPanel):
         end = max(self.history.now_seconds, self.span_seconds)
         return end - self.span_seconds, end
 
-    def draw(self, chart: Chart, times: Series, *lines: Series) -> None:
+    def draw(self, chart: Chart, times: Series, *lines: Series, bands: tuple[ShadedBand, ...] = ()) -> None:
         """Draw lines with common times, in the order of the chart's styles."""
-        chart.draw(Drawing(tuple((times, line) for line in lines), *self.span_shown()))
+        chart.draw(Drawing(tuple((times, line) for line in lines), *self.span_shown(), bands))
 
     def explain_if_empty(self, times: Series) -> None:
         """Explain why there is no line yet. A lab that was never started has a single value."""
@@ -166,15 +162,16 @@ class VmPanel(MetricsPanel):
         start, end = self.span_shown()
         times, cpu, wanted, memory, demand = self.history.vm_series(self.vm, start)
         self.explain_if_empty(times)
-        _mark_loads(self.bridge.cluster, record, self.cpu, self.memory)
-        self.draw(self.cpu, times, cpu, wanted)
+        mark_loads(self.bridge.cluster, record, self.cpu, self.memory)
+        bands = labeled_bands(marks_in_view(self.bridge, record, start, end), start, end)
+        self.draw(self.cpu, times, cpu, wanted, bands=bands)
         target_times, target, balloon = self.history.seen(StoredMetrics.VM_MEMORY, self.vm, start)
         if not record.memory.settings.dynamic:
             target_times = target = balloon = EMPTY_LINE[0]
         lines = ((times, memory), (times, demand), (target_times, target), (target_times, balloon))
-        self.memory.draw(Drawing(lines, start, end))
+        self.memory.draw(Drawing(lines, start, end, bands))
         self.disks.mark_as_assumed(is_sample_assumed(self.bridge.cluster, record, Input.DISK_LOAD))
-        self.draw(self.disks, *self.history.seen(StoredMetrics.VM_DISKS, self.vm, start))
+        self.draw(self.disks, *self.history.seen(StoredMetrics.VM_DISKS, self.vm, start), bands=bands)
         track = self.history.streams.track(self.vm)
         has_video = track is not None or record.clients.video is not None
         self.charts.offer(self.stream, is_offered=has_video and not self.is_measured)
@@ -188,51 +185,6 @@ class VmPanel(MetricsPanel):
         for task in self.history.migrations.ended_of(self.vm):
             bands += blackout_bands(series_of(self.bridge, task))
         return tuple(band for band in bands if band.end_seconds > start_seconds)
-
-
-class SummaryGraphs(MetricsPanel):
-    """Processor and memory of a VM or node side by side, for the Summary tab in a large window."""
-
-    def __init__(
-        self,
-        bridge: Bridge,
-        series: Callable[[GraphHistory, float], tuple[Series, ...]],
-        whole_bytes: int,
-        memory_name: str = "Used",
-        vm: VmId | None = None,
-    ) -> None:
-        """`series`: returns times, processor shares and memory in bytes since a moment.
-
-        `whole_bytes`: the memory that the axis reaches at least, so that a node or VM that is half full looks it.
-        """
-        super().__init__(bridge, tr("Processor and memory"))
-        self._series = series
-        self._vm = vm
-        for control in (self.status, self.choice, self.export_button, self.charts):
-            control.hide()
-        self._row = hbox(spacing=12)
-        add_layout(self.page_column, self._row)
-        self.page_column.setContentsMargins(0, 0, 0, 0)
-        self.cpu = self._add_beside(_cpu_style("Used"))
-        self.memory = self._add_beside(_memory_style(usual_lines(memory_name), max(1e9, whole_bytes)))
-        share_time_axis(self.cpu, self.memory)
-
-    def _add_beside(self, style: ChartStyle) -> Chart:
-        panel = Panel(self)
-        chart = Chart(style, panel, min_plot_height=PAGE_PLOT_HEIGHT)
-        chart.is_measured = self.is_measured
-        panel.setLayout(vbox(chart, margins=PANEL_MARGINS))
-        self._row.addWidget(panel, 1)
-        return chart
-
-    def refresh(self) -> None:
-        """Update both graphs."""
-        times, cpu, memory = self._series(self.history, self.span_shown()[0])
-        cluster = self.bridge.cluster
-        if self._vm in cluster.vms:
-            _mark_loads(cluster, cluster.vms[self._vm], self.cpu, self.memory)
-        self.draw(self.cpu, times, cpu)
-        self.draw(self.memory, times, memory)
 
 
 class StoragePanel(MetricsPanel):

@@ -38,6 +38,8 @@ _FEW_POINTS = 24
 """So many points are joined faster one by one than as an array."""
 _MIN_BAND_PIXELS = 3.0
 _WIDE_BAND_PIXELS = 48.0
+_PALE_BANDS = (ColorRole.STEP, ColorRole.LIMIT, ColorRole.RESTART, ColorRole.OUTAGE)
+"""Behind these, the areas below lines stay."""
 
 
 @cache
@@ -303,6 +305,10 @@ class _BandItems:
         self._look: tuple[ColorRole, bool, bool] | None = None
         self._area = QRectF()
         view_box.addItem(self._rectangle, ignoreBounds=True)
+        self._line = QGraphicsLineItem()
+        self._line.setZValue(-3)
+        self._line.hide()
+        view_box.addItem(self._line, ignoreBounds=True)
         self.label = PlotLabel(view_box)
         self.is_dominant = False
         """Whether the band is wide, and has the strong color of a blackout or a stall."""
@@ -326,9 +332,12 @@ class _BandItems:
             self._area = area
         is_wide = right - left > _WIDE_BAND_PIXELS
         is_step = band.role is ColorRole.STEP
-        self.is_dominant = is_wide and not is_step
+        self.is_dominant = is_wide and band.role not in _PALE_BANDS
         self._set_color(band, wide=is_wide)
-        self._rectangle.show()
+        self._rectangle.setVisible(not band.is_line)
+        self._line.setVisible(band.is_line)
+        if band.is_line:
+            move_line(self._line, QLineF(band.start_seconds, bounds.top(), band.start_seconds, bounds.bottom()))
         if not band.label:
             self.label.hide()
             return
@@ -339,6 +348,7 @@ class _BandItems:
         """Hide the band."""
         self.is_dominant = False
         self._rectangle.hide()
+        self._line.hide()
         self.label.hide()
 
     def forget_colors(self) -> None:
@@ -348,6 +358,7 @@ class _BandItems:
     def _set_color(self, band: ShadedBand, *, wide: bool) -> None:
         if (band.role, band.strong, wide) != self._look:
             self._rectangle.setBrush(band_color(band.role, strong=band.strong, wide=wide))
+            self._line.setPen(cosmetic_pen(line_color(band.role), 1.0, dashed=band.role is ColorRole.LIMIT))
             self._look = (band.role, band.strong, wide)
 
 
@@ -368,6 +379,8 @@ class LineStyle:
     """The color of a stacked area among `HUES`, instead of that of its role."""
     is_band: bool = False
     """Whether the line stands for the band of a range in the legend."""
+    is_figure_only: bool = False
+    """True for an entry of the legend that has a value, but no line."""
 
 
 @dataclass(frozen=True)
@@ -393,6 +406,8 @@ class ShadedBand:
     needs_label: bool = field(default=False, kw_only=True)
     """Whether the label of a step stands beside it if it doesn't fit, as that of other bands does."""
     strong: bool = True
+    is_line: bool = False
+    """Whether it's a moment, which is drawn as a line. That of a `LIMIT` is dashed."""
 
 
 @dataclass(frozen=True)

@@ -94,15 +94,6 @@ def mark_of(cluster: Cluster, what: Input, subject: Subject) -> SourceMark | Non
     return SourceMark(what, origin.source, (_ref_of(cluster, subject),), tr(origin.source.value), explanation)
 
 
-def mark_of_sample(cluster: Cluster, what: Input, subject: Subject) -> SourceMark | None:
-    """Return the mark of a figure that the lab simulates from an input. Only the input was read or measured."""
-    mark = mark_of(cluster, what, subject)
-    if mark is None or mark.source not in (Source.READ, Source.MEASURED):
-        return mark
-    explanation = tr("Simulated from the usual load. {source}", source=mark.explanation)
-    return mark._replace(text=tr("simulated"), explanation=explanation)
-
-
 def sourced(text: str, cluster: Cluster, what: Input, subject: Subject) -> str:
     """Return the value of a property with its mark, if it has one."""
     mark = mark_of(cluster, what, subject)

@@ -30,7 +30,7 @@ from hvgui.gui.graphs.pages.metric_panels import LunPanel, MetricsPanel, NodePan
 from hvgui.gui.graphs.pages.node_memory import stack_of
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import node_ref
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -134,7 +134,7 @@ class GraphedLab:
                 panel.deleteLater()
         if has_video:
             self._check_video(truth)
-        assert len(trends(self.bridge, vm_ref(FS01))["disk"]) > 30
+        assert len(trends(self.bridge, node_ref(0))["cpu"]) > 30
 
     def _whole_seconds(self, times: np.ndarray[Any, Any], what: str) -> np.ndarray[Any, Any]:
         assert len(times), what

@@ -10,8 +10,9 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.details.tiles import tiles
+from hvgui.gui.details.vm.hardware_parts import memory_part
+from hvgui.gui.details.vm.history import VmHistory
 from hvgui.gui.features.overview.small_graphs import SmallGraphs
-from hvgui.gui.graphs.pages.metric_panels import SummaryGraphs
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -99,11 +100,11 @@ def test_static_vm_shows_its_whole_demand_and_turns_amber_at_the_threshold_of_he
     view = app.window.context.cluster_view
     _skip(qtbot, app, 5)
     qtbot.waitUntil(lambda: view.starving == {1})
-    assert [tiles(view, vm_ref(vm.id))[1].tone for vm in vms] == [None, Rating.WARNING]
+    assert [memory_part(view, vm).tone for vm in vms] == [None, Rating.WARNING]
     select_object(app, vm_ref(1))
 
     def drawn_bytes():
-        drawings = (graphs.memory.drawing for graphs in app.window.findChildren(SummaryGraphs))
-        return [drawing.lines[0][1].max(initial=0) for drawing in drawings if drawing]
+        drawings = (graphs.memory.drawing for graphs in app.window.findChildren(VmHistory))
+        return [drawing.lines[1][1].max(initial=0) for drawing in drawings if drawing]
 
     qtbot.waitUntil(lambda: 1.5 * vms[1].assigned_bytes in drawn_bytes())

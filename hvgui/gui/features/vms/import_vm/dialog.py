@@ -8,6 +8,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.gui.cards.guest_screen import GuestScreen, ScreenView
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.vms.import_vm.answer import answer_of, destination_text, subject_text
@@ -16,7 +17,7 @@ from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
 from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy, list_new_ids
 from hvgui.gui.features.vms.import_vm.import_types import title_of
 from hvgui.gui.features.vms.import_vm.job import CountFix, ImportDraft, ImportJob, NodeFix, PlaceFix
-from hvgui.gui.features.vms.import_vm.screen import GuestScreen, ScreenView, original_screen_view, screen_view
+from hvgui.gui.features.vms.import_vm.screen import original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
 from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.copying.copy_result import ResultCaption

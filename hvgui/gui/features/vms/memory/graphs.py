@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
 from dataclasses import replace
 
 import numpy as np
@@ -11,7 +10,6 @@ from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown
@@ -20,7 +18,7 @@ from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic
 from hvgui.cluster.rules.vms.memory_surplus import balloon_wait_seconds
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
 from hvgui.gui.features.vms.memory.demand_chart import LOWER_PLOT_HEIGHT, DemandChart
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE
@@ -34,6 +32,7 @@ from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.graphs.mark_bands import labeled_bands, marks_in_view
 from hvgui.gui.graphs.pages.node_memory import stack_of
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.graphs.plotting.plot import ShadedBand, value_at
@@ -197,26 +196,16 @@ class MemoryGraphs(QWidget):
         return ""
 
     def _bands(self, vm: VirtualMachine) -> list[ShadedBand]:
-        bridge = self._outlook.bridge
-        bands = list(job_bands(jobs_of(bridge, vm.id), bridge.time_ns))
-        return bands + [ShadedBand(*span, ColorRole.BLACKOUT, tr("Restart")) for span in self._restart_spans(vm)]
-
-    def _restart_spans(self, vm: VirtualMachine) -> Iterator[tuple[float, float]]:
-        """Yield the restarts of the past, and the one that is running or drafted."""
+        """Return what has happened to the VM, and the restart that is running or drafted."""
         outlook = self._outlook
-        now_seconds = outlook.now_seconds
-        since_ns = nanoseconds(max(0.0, now_seconds - self.chart.seconds_before))
-        tasks = outlook.bridge.task_log.ended_since(since_ns)
+        bridge = outlook.bridge
+        start_seconds = outlook.now_seconds - self.chart.seconds_before
+        marks = marks_in_view(bridge, vm, start_seconds, outlook.now_seconds)
+        bands = list(job_bands(jobs_of(bridge, vm.id), bridge.time_ns))
         if expected := outlook.restart_span(vm):
-            yield expected
-        elif vm.task in outlook.cluster.tasks:
-            tasks.append(outlook.cluster.tasks[vm.task])
-        for task in tasks:
-            if task.vm == vm.id and task.kind is TaskKind.MEMORY_RESTART:
-                yield in_seconds(task.asked_ns), now_seconds if task.ended_ns is None else in_seconds(task.ended_ns)
-        for restarted, began_seconds, ended_seconds in outlook.real_restarts:
-            if restarted == vm.id:
-                yield began_seconds, ended_seconds
+            marks = [mark for mark in marks if not mark.is_lasting]
+            bands.append(ShadedBand(*expected, ColorRole.RESTART, tr("Restart")))
+        return [*bands, *labeled_bands(marks, start_seconds, outlook.now_seconds)]
 
     # Its whole demand, or its node
 

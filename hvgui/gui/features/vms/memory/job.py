@@ -9,7 +9,7 @@ from PySide6.QtCore import Signal
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes, in_seconds
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
@@ -39,7 +39,6 @@ class MemoryJob(Job[MemoryDraft]):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
         self.outlook = MemoryOutlook(bridge, self.forecast, vms)
-        self.phase_changed.connect(self._note_real_restarts)
         self.phase_changed.connect(self._resume_forecast)
 
     @classmethod
@@ -117,12 +116,6 @@ class MemoryJob(Job[MemoryDraft]):
             self.outlook.chosen_vm = vm
             self.shown_vm_changed.emit()
             self.update()
-
-    def _note_real_restarts(self) -> None:
-        if self.phase is JobPhase.DONE and self.outlook.is_measured and self.times.began_ns is not None:
-            began_seconds = in_seconds(self.times.began_ns)
-            for vm in self.draft.restarted_vms:
-                self.outlook.real_restarts.append((vm, began_seconds, self.outlook.now_seconds))
 
     def _resume_forecast(self) -> None:
         if self.phase.is_over:

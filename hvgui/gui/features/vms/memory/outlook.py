@@ -75,8 +75,6 @@ class MemoryOutlook:
         self.chosen_vm = max(self.judged_vms, key=self._rank_for_graphs).id
         self._assumed_demand_bytes: dict[VmId, float] = {}
         self._basis: object = None
-        self.real_restarts: list[tuple[VmId, float, float]] = []
-        """The VM, the beginning and the end of each restart on a real cluster, where it isn't one task."""
 
     @property
     def cluster(self) -> Cluster:
