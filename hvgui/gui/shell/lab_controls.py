@@ -284,7 +284,7 @@ class LabControls(QObject):
             self._update_commands_soon.start()
 
     def _set_speed(self, speed: float) -> None:
-        self.context.required_bridge.session.set_speed(speed)
+        self.context.required_bridge.select_speed(speed)
 
     def _show_refusal(self, refusal: Refusal) -> None:
         if self.context.bridge is not None:

@@ -15,7 +15,6 @@ from hvgui.cluster.records.storage_pool import DriveState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import finish_assemblies
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref, vm_ref
 from hvgui.gui.shell.start_page import SHOWN_IN_SAMPLES
 from hvgui.gui.style.icons import icon
@@ -265,21 +264,7 @@ class SuggestionBar(QFrame):
         if suggestion.is_done_by_opening:
             self._mark_as_tried(suggestion)
         self.refresh()
-        self._open_sped_up(suggestion.command, subject)
-
-    def _open_sped_up(self, command: str, subject: Ref) -> None:
-        """Run a command. If that drafts a job, the clock will hurry through its dull stretches."""
-        from hvgui.gui.jobs.backends.speed_up import JobSpeedUp  # noqa: PLC0415
-        from hvgui.gui.jobs.listing.open_jobs import open_jobs_of  # noqa: PLC0415  the first paint imports no jobs
-
-        open_jobs = open_jobs_of(self._context.required_bridge)
-        earlier_jobs = open_jobs.kept()
-        self.command_wanted.emit(command, (subject,))
-        if open_jobs.kept() == earlier_jobs:
-            finish_assemblies()  # A dialog may only make its job in a later step.
-        for job in open_jobs.kept():
-            if job not in earlier_jobs:
-                JobSpeedUp(job)
+        self.command_wanted.emit(suggestion.command, (subject,))
 
     def _dismiss(self) -> None:
         remember(SHOWN_IN_SAMPLES, False)

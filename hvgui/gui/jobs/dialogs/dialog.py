@@ -21,6 +21,7 @@ from hvgui.gui.commands.lazy_dialogs import finish_assemblies
 from hvgui.gui.jobs.answers.rated_answer import rated_answer, why_no_afterward
 from hvgui.gui.jobs.answers.sent_answer import sent_answer
 from hvgui.gui.jobs.answers.unknowns import Offer, offer_for, with_unknowns
+from hvgui.gui.jobs.backends.speed_up import JobSpeedUp
 from hvgui.gui.jobs.copying.copy_result import CopyResultButton, ResultCaption, caption_result
 from hvgui.gui.jobs.dialogs.button_row import JobButtons
 from hvgui.gui.jobs.dialogs.button_states import ButtonStates, button_states_of
@@ -70,6 +71,8 @@ class JobDialog(GraphDialog, Generic[J]):
     offers_copy_result: ClassVar[bool] = False
     has_afterward: ClassVar[bool] = False
     """If so, its band has the row Afterward from the start. Other dialogs get it with their first answer to it."""
+    sets_own_speed: ClassVar[bool] = False
+    """If so, its job decides how fast the clock runs."""
 
     def __init__(
         self, context: CommandContext, job: J, page: Page, graphs: QWidget, form_width: int = FORM_WIDTH
@@ -118,6 +121,11 @@ class JobDialog(GraphDialog, Generic[J]):
         self.buttons.skip.clicked.connect(job.skip_ahead)
         if self.has_afterward:
             self.banner.keep_room_for_afterward()
+        self.speed_up: JobSpeedUp | None = None
+        follows_lab_clock = job.backend.is_simulated and job.backend.uses_lab_clock and not self.sets_own_speed
+        if follows_lab_clock and context.cluster_view is not None:
+            self.speed_up = JobSpeedUp(job, context.cluster_view, self)
+            self.buttons.speed_up.clicked.connect(self.speed_up.set_wanted)
         self.lay_out(self.buttons)
 
     @property
@@ -327,6 +335,8 @@ class JobDialog(GraphDialog, Generic[J]):
             self._show_commands(self.job.sent_commands, _COMMANDS_UNKNOWN)
         # While it runs, Cancel and Skip ahead need the room.
         self.buttons.powershell.setVisible(not self.job.phase.is_active)
+        can_speed_up = self.speed_up is not None and self.speed_up.is_allowed
+        self.buttons.offer_speed_up(is_offered=can_speed_up and not self.buttons.skip.isHidden())
 
     def _show_commands(self, commands: Copyable, why_none: str = NO_COMMANDS) -> None:
         self._shown_commands = commands
@@ -491,5 +501,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self._is_open = False
         if was_open and isValid(self.job):
             self._cure_search.stop()
+            if self.speed_up is not None:
+                self.speed_up.stop()
             self.job.unwatch()
         super().done(result)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hvgui.cluster.records.nodes import DrainState
@@ -70,6 +71,12 @@ def running_jobs(view: ClusterView) -> list[RunningJob]:
         else:
             jobs += [_of_tasks(view, [task], task.id, 1) for task in alike]
     return sorted(jobs, key=lambda job: job.began_ns)
+
+
+def runs_other_job(view: ClusterView, job: Job[Any]) -> bool:
+    """Return whether any work is running that isn't a part of this job."""
+    work: Iterator[Task | Operation] = chain(own_operations(view), _own_tasks(view))
+    return not all(map(job.has_task, work))
 
 
 def progress_of(view: ClusterView, job: Job[Any]) -> float | None:

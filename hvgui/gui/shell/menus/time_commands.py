@@ -53,7 +53,7 @@ def _next_speed(context: CommandContext, steps: int) -> float | None:
 def _change_speed(steps: int, context: CommandContext) -> None:
     speed = _next_speed(context, steps)
     if speed is not None:
-        context.required_bridge.session.set_speed(speed)
+        context.required_bridge.select_speed(speed)
 
 
 def _why_no_other_speed(steps: int, context: CommandContext) -> str:

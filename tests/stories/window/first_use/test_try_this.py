@@ -16,7 +16,6 @@ from hvgui.gui.shell.suggestion_bar import SuggestionBar
 from hvgui.gui.widgets.step_list import StepList, StepState
 from hvgui.shipped import shipped_file
 from tests.harness.window.newcomer import Newcomer
-from tests.harness.window.user_actions import run_command
 
 pytestmark = pytest.mark.thorough
 
@@ -93,19 +92,11 @@ def test_other_conditions_are_a_step_whose_check_mark_is_remembered(newcomer: Ne
     assert next_start.sizeHint().width() <= 960
 
 
-@pytest.mark.parametrize(("ending", "speed_after"), [("done", 2.0), ("undo", 2.0), ("other speed", 1.0)])
-def test_job_is_sped_up_and_the_users_speed_returns(newcomer: Newcomer, ending: str, speed_after: float) -> None:
+def test_job_is_sped_up_and_the_usual_speed_returns(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens("welcome todays-business", "Medium business")
     dialog, _ = _opens(user, "import")
-    user.bridge.session.set_speed(2.0)
     user.clicks("apply", dialog)
     user.until(lambda: user.bridge.pace.wanted_speed == 10.0)
-    if ending == "undo":
-        run_command(user.app, "edit.undo")
-    elif ending == "other speed":
-        user.bridge.session.set_speed(speed_after)
-    else:
-        user.clicks("skip ahead", dialog)
-    user.until(lambda: user.bridge.speed_before_speed_up is None)
-    assert user.bridge.pace.wanted_speed == speed_after
+    user.clicks("skip ahead", dialog)
+    user.until(lambda: user.bridge.pace.wanted_speed == 1.0)

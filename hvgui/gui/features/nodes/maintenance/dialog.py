@@ -120,6 +120,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
     """Plans maintenance. Its right side is the plan, the transcript of a real night, or the running maintenance."""
 
     page: MaintenancePage
+    sets_own_speed = True
     remembers_size = True
 
     def __init__(
