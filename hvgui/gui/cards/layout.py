@@ -561,6 +561,11 @@ class _Placer:
         room = well.adjusted(0, 0, 0, -min(row_height, free_height))
         outlines = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
         rows, packed_for = self._tile_rows(packer, outlines, room, old)
+        if not packer.has_room_for_names(rows, room.height()):
+            tighter = packer.with_own_names()
+            tighter_rows = tighter.rows((), outlines)
+            if tighter.has_room_for_names(tighter_rows, room.height()):
+                packer, rows = tighter, tighter_rows
         is_crowded = not packer.has_room_for_names(rows, room.height())
         if is_crowded and packer.has_room_for_names(rows, well.height()):
             room = well  # The names matter more: the bar shows the free memory, and its text moves into the head.

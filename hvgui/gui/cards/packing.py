@@ -1,14 +1,15 @@
 """Packs the tiles of a card so that they keep their places, and paints miniatures of a cluster with them.
 
 A large card has rows of tiles whose areas are proportional to their memory, except that each row is at least one line
-high and each tile as wide as its name. A small card has a grid of equal squares.
-Both remember their order, and use it as the starting point for the next packing.
+high and each tile as wide as its name, as long as that makes no tile larger than that of a larger VM.
+A small card has a grid of equal squares. Both remember their order, and start the next packing from it.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from copy import copy
 
 from PySide6.QtCore import QRectF
 from PySide6.QtGui import QPainter
@@ -34,6 +35,8 @@ _NAMED_SHARES = (1.0, 0.75, 0.5, 0.25, 0.0)
 """If there is no room for all names, the largest tiles keep theirs."""
 _STRETCHED = 0.5
 """A row that fills at least this share of the width is stretched to all of it."""
+_CLEARLY_LARGER = 1.05
+"""Sizes that differ by less count as equal, so that tiles stay as they are while Dynamic Memory drifts."""
 _MAX_IN_ONE_ROW = 4
 _TILE_HEIGHT = 6.0
 
@@ -51,7 +54,14 @@ class RowPacker:
         self._areas = areas
         self._width = width
         self._row_height = row_height
-        self._names = names or {}
+        self._own_names = names or {}
+        self._names = _rising_with_area(self._own_names, areas)
+
+    def with_own_names(self) -> RowPacker:
+        """Return a packer that needs fewer rows, because no tile is widened for the long name of a smaller VM."""
+        packer = copy(self)
+        packer._names = dict(self._own_names)
+        return packer
 
     def rows_with_fewer_names(self, height: float, late: frozenset[int] = frozenset()) -> Rows:
         """Return rows with as many names as fit into this height: first shortened, then only some.
@@ -105,21 +115,40 @@ class RowPacker:
             min_height = min(max(0.0, self._row_height - _TIGHTER), well.height() / len(rows))
             share = (well.height() - min_height * len(rows)) / max(1e-9, sum(heights) - min_height * len(rows))
             heights = [min_height + share * (height - min_height) for height in heights]
+        wanted_areas: dict[int, float] = {}
+        for row, height in zip(rows, heights, strict=True):
+            wanted_areas.update((vm, width * height) for vm, width in zip(row, self._widths(row), strict=True))
+        areas = self._in_order_of_size(wanted_areas)
         places = {}
         top = well.top()
         for row, height in zip(rows, heights, strict=True):
             left = well.left()
-            widths = self._widths(row)
-            for vm, width in zip(row, widths, strict=True):
+            for vm in row:
+                width = areas[vm] / height if height > 0.0 else 0.0
                 places[vm] = QRectF(left, top, width, height)
                 left += width
             top += height
         return places
 
+    def _in_order_of_size(self, wanted_areas: Mapping[int, float]) -> dict[int, float]:
+        """Return the areas, with each cut down to the smallest that a clearly larger VM has."""
+        largest_first = sorted(wanted_areas, key=self._areas.__getitem__, reverse=True)
+        areas: dict[int, float] = {}
+        max_area = math.inf
+        larger_count = 0
+        for vm in largest_first:
+            while self._areas[largest_first[larger_count]] > _CLEARLY_LARGER * self._areas[vm]:
+                max_area = min(max_area, areas[largest_first[larger_count]])
+                larger_count += 1
+            areas[vm] = min(wanted_areas[vm], max_area)
+        return areas
+
     def _widths(self, row: Sequence[int]) -> list[float]:
         """Return the widths of a row's tiles. Those that are wider than their names give way to the others."""
         equal = self._width / len(row)
         min_widths = self._min_widths(row)
+        if sum(min_widths) > self._width:
+            min_widths = [self._own_names.get(vm, self._row_height) for vm in row]
         if sum(min_widths) > self._width:
             widest = equal if equal >= _SHORTENED * self._row_height else min(equal, self._row_height)
             min_widths = [min(width, widest) for width in min_widths]
@@ -144,6 +173,15 @@ class RowPacker:
         low, high = (max(self._row_height, math.sqrt(area / _ASPECT)) for area in (min(areas), max(areas)))
         width = sum(max(needed, area / high) for area, needed in zip(areas, min_widths, strict=True))
         return high <= _ALIKE * low and sum(min_widths) <= self._width and width - min(areas) / high / 2 <= self._width
+
+
+def _rising_with_area(names: Mapping[int, float], areas: Mapping[int, float]) -> dict[int, float]:
+    """Return the widths of the names, each at least that of every smaller VM, whose tile must not be the larger one."""
+    widths = {}
+    widest = 0.0
+    for vm in sorted(names, key=lambda vm: (areas[vm], names[vm])):
+        widths[vm] = widest = max(widest, names[vm])
+    return widths
 
 
 def slots_for(vms: Sequence[int], before: Slots, most: int) -> Slots:
