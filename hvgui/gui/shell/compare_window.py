@@ -74,6 +74,7 @@ class CompareWindow(FormDialog):
         self._bridge = bridge
         self._building = Slices("build a comparison", self, steps=1)
         self._shown = ""
+        self._is_at_full_load = True
         self._vm: VmId | None = None
         self._node: NodeId | None = None
         self._target: NodeId | None = None
@@ -132,6 +133,11 @@ class CompareWindow(FormDialog):
         """Show or hide the list of comparisons. The left column goes with it, unless it has a form."""
         self.rows.setVisible(is_offered)
         self._arrange()
+
+    def use_present_load(self) -> None:
+        """Compare a VM's devices at the load that it has, instead of at full load."""
+        self._is_at_full_load = False
+        self._build_page()
 
     def _arrange(self) -> None:
         """Put the chooser of the object above the form, or else into the row above the answer."""
@@ -261,7 +267,8 @@ class CompareWindow(FormDialog):
             return ReleaseComparison(bridge, node)
         if self._shown == "slat":
             return ProcessorComparison(self._context, SideQuestion(SideSubject.SLAT, node, None))
-        return ProcessorComparison(self._context, SideQuestion(SideSubject.DRIVERS, bridge.cluster.vms[vm].owner, vm))
+        question = SideQuestion(SideSubject.DRIVERS, bridge.cluster.vms[vm].owner, vm, is_busy=self._is_at_full_load)
+        return ProcessorComparison(self._context, question)
 
 
 def _open_window(parent: QWidget) -> CompareWindow | None:

@@ -206,14 +206,15 @@ _FILES = Chapter(
     (
         TourStep(
             "Export TEST01",
-            "The VM's files go to a temporary folder.",
+            "The VM's files go to a temporary folder. The lab's disks are empty there, so this is over at once. A real "
+            "export copies all their data, as the import will.",
             Exhibit(_vm("TEST01"), TourWindow.EXPORT, needs=(prerequisites.nodes_up, prerequisites.off("TEST01"))),
             sends_job=True,
         ),
         TourStep(
             "Plan a copy",
-            "hvgui warns that other VMs may be slow. Their disks are on the same SAN, and the copy takes all of its "
-            "speed.",
+            "The files still have the identity of TEST01, and two VMs can't share an ID. Compare the cards: the copy "
+            "gets a new ID, a new MAC address and a new Windows SID.",
             _IMPORT,
             does=_READY_TO_IMPORT,
         ),
@@ -248,8 +249,9 @@ _LINUX = Chapter(
         ),
         TourStep(
             "Compare both ways",
-            "Without drivers, the host has to imitate a disk controller and a network adapter.",
-            Exhibit(_vm("LINUX01"), "cluster.compare#enlightenment", needs=_running("LINUX01")),
+            "Without drivers, the host has to imitate a disk controller and a network adapter. With them, LINUX01 "
+            "would get three times as many IOPS.",
+            Exhibit(_vm("LINUX01"), "cluster.compare#enlightenment", needs=_running("LINUX01"), has_present_load=True),
             note=notes.linux_devices,
         ),
         TourStep(
@@ -257,8 +259,8 @@ _LINUX = Chapter(
             "Microsoft released them in July 2009, under GPLv2. After a restart, the kernel is enlightened, and gets "
             "all that it asks for.",
             _LINUX_DISKS,
-            does=(prerequisites.linux_drivers,),
-            request=prerequisites.linux_restart,
+            does=(prerequisites.linux_drivers, prerequisites.off("LINUX01")),
+            request=prerequisites.linux_start,
             lasts_seconds=150,
             speed=30.0,
             note=notes.linux_devices,

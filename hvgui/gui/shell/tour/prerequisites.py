@@ -41,7 +41,7 @@ from hvgui.requests.storage.correct_speed_and_space import CorrectSanSpeed
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.shared_volumes import AddSharedVolume, CreateLun, EnableSharedVolumes
 from hvgui.requests.vms.create_and_delete import NewVm
-from hvgui.requests.vms.lifecycle import ResetVm, ResumeVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.lifecycle import ResumeVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import InstallIntegrationServices
@@ -494,9 +494,9 @@ def linux_drivers(cluster: Cluster) -> Obstacle | None:
     return Obstacle(tr("LINUX01 uses emulated devices."), Remedy(Action.INSTALL_DRIVERS), (request,))
 
 
-def linux_restart(cluster: Cluster) -> ResetVm:
-    """Return the restart of LINUX01. It's a reset, because Hyper-V can't shut down a guest without drivers."""
-    return ResetVm(vm_named(cluster, "LINUX01").id)
+def linux_start(cluster: Cluster) -> StartVm:
+    """Return the start of LINUX01, which boots with the drivers that were installed."""
+    return StartVm(vm_named(cluster, "LINUX01").id)
 
 
 # The disks of FS01

@@ -136,6 +136,10 @@ class TourStage:
         self._exhibit = exhibit
         self._dialog = next((dialog for dialog in self._open_dialogs() if dialog not in others), None)
         self.offer_comparisons(is_offered=False)
+        if exhibit.has_present_load and self._dialog is not None and self._dialog.inherits("CompareWindow"):
+            cast("CompareWindow", self._dialog).use_present_load()
+        if (speed_up := getattr(self._dialog, "speed_up", None)) is not None:
+            speed_up.stop()  # Each step has its own speed.
         return why_not
 
     def show_dialog(self, dialog: QDialog) -> None:

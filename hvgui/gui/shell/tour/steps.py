@@ -43,6 +43,8 @@ class Exhibit:
     """The title of the graph that its page shows large. Empty: as the user has chosen."""
     span_seconds: float | None = None
     """The time span of the graphs on its page. None: as the user has chosen."""
+    has_present_load: bool = False
+    """Whether a comparison uses the load that the guests have, instead of the most that they could."""
 
 
 @dataclass(frozen=True, eq=False)

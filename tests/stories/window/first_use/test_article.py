@@ -94,6 +94,12 @@ def _present_ways(picture: AccessPathPicture) -> list[bool]:
     return [way.is_present for way in picture.ways]
 
 
+def _promises_three_times(_user: Newcomer, picture: AccessPathPicture) -> bool:
+    """That is what the next step shows."""
+    figures = picture.window().page.answer.brief.figures_text
+    return _present_ways(picture) == [True, False] and any(f"{factor}× disks" in figures for factor in (2.9, 3.0, 3.1))
+
+
 def _fills_window(picture: AccessPathPicture) -> bool:
     return picture.width() > 0.9 * picture.window().width()
 
@@ -130,17 +136,19 @@ def _is_held_back(_user: Newcomer, panel: VmPanel) -> bool:
 
 def _rose_with_drivers(_user: Newcomer, panel: VmPanel) -> bool:
     iops = _disk_iops(panel)
-    return MAX_EMULATED_IOPS in iops and iops[-1] > 2.5 * MAX_EMULATED_IOPS
+    shows_restart = any(band.label.startswith("Restart, down for") for band in panel.disks.drawing.bands)
+    return shows_restart and MAX_EMULATED_IOPS in iops and 2.8 < iops[-1] / MAX_EMULATED_IOPS < 3.2
 
 
 def _states_one_size(_user: Newcomer, dialog: ExportDialog) -> bool:
     assert dialog.job.exported_folder.parent.name.startswith("hvgui-tour-")
     texts = (_texts(dialog), dialog.answer.brief.figures_text)
+    assert "in all" not in dialog.answer.brief.figures_text, "Empty files say nothing about the time for 8 GB."
     return [station.holds for station in dialog.route.stations] == ["8 GB of files"] * 2 and " MB" not in str(texts)
 
 
-def _warns_of_slow_vms(_user: Newcomer, dialog: ImportDialog) -> bool:
-    return dialog.job.phase is JobPhase.DRAFTING and dialog.banner.property("tone") == "warning"
+def _is_still_a_draft(_user: Newcomer, dialog: ImportDialog) -> bool:
+    return dialog.job.phase is JobPhase.DRAFTING
 
 
 def _keeps_order_of_nodes(user: Newcomer, page: StorageComparison) -> bool:
@@ -199,14 +207,14 @@ SIGHTS = {
     ),
     5: (
         Sight(ExportDialog, ("TEST01 as a set of files", "TEST01.vhd"), _states_one_size),
-        Sight(ImportDialog, ("may be slow for", "on the same SAN"), _warns_of_slow_vms),
+        Sight(ImportDialog, ("a new ID", "a new Windows SID"), _is_still_a_draft),
         Sight(ImportDialog, ("it runs beside TEST01",), holds=_has_running_copy),
     ),
     6: (
         Sight(VmPanel, ("LINUX01 uses emulated devices.",), _is_held_back),
         Sight(
             AccessPathPicture,
-            holds=lambda _, picture: _present_ways(picture) == [True, False],
+            holds=_promises_three_times,
         ),
         Sight(VmPanel, ("LINUX01 uses VMBus.",), _rose_with_drivers),
     ),

@@ -230,7 +230,8 @@ class ExportJob(RequestJob):
             return
         if self._seconds_left is not None:
             yield time_left(self._seconds_left)
-        if self.phase is JobPhase.DONE:
+        # Sparse files are written at once, and their time would pass for that of their whole size.
+        if self.phase is JobPhase.DONE and not self.has_sparse_files:
             yield whole_time(self._spent_seconds)
         # The route has the size of sparse files. Only the form explains why they need less than that.
         if self.phase is JobPhase.DRAFTING or not self.has_sparse_files:
