@@ -12,6 +12,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.values.assumed_marker import with_short_marks
+from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.guest_screen import ScreenView, SmallGuestScreen
 from hvgui.gui.cards.panels import Panel, PanelRow, ShareBar
 from hvgui.gui.details.vm import hardware_parts as parts
@@ -207,7 +208,9 @@ def _guest_lines(view: ClusterView, vm: VirtualMachine) -> list[str]:
     if addresses.is_on_page and vm.is_running and vm.reported.addresses:
         lines.append(addresses.text)
     uptime = VM_FACTS["uptime"].of(view, vm)
-    if uptime.amount is not None:
+    if uptime.amount is not None and uptime.is_at_least:
+        lines.append(tr("Up for over {span}", span=format_seconds(uptime.amount)))
+    elif uptime.amount is not None:
         lines.append(tr("Up for {span}", span=uptime.text))
     if is_simulated() and counts_clients(view.cluster, (vm.id,)) and vm.clients.connections:
         lines.append(counted(vm.clients.connections, "{count} client", "{count} clients"))

@@ -61,7 +61,7 @@ def test_starving_vm_has_one_color_until_it_has_enough(qtbot, furnished):
         "tree": cell_icon(view, ref)[1],
         "list": VM_TABLE.column("name").icon(view, vm)[1],
         "column": VM_TABLE.column("memory-status").tint(view, vm),
-        "tile": tiles(view, ref)[1].tone,
+        "tile": memory_part(view, view.cluster.vms[ref.vm]).tone,
         "status line": app.window.panes.page.status_line.status.tone,
     }
     for name, dialog in dialogs_of(app, [BY_ID["vm.memory"]], selection=(ref,)):

@@ -96,6 +96,7 @@ def test_job_is_sped_up_and_the_usual_speed_returns(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens("welcome todays-business", "Medium business")
     dialog, _ = _opens(user, "import")
+    user.bridge.session.set_speed(1.0)
     user.clicks("apply", dialog)
     user.until(lambda: user.bridge.pace.wanted_speed == 10.0)
     user.clicks("skip ahead", dialog)
