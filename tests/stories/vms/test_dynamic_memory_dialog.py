@@ -206,7 +206,8 @@ def test_static_vm_is_offered_limits_and_a_restart_and_then_a_balloon(qtbot, fur
     press(qtbot, dialog)
     says(qtbot, dialog, "The new settings were applied. WEB01 was down for 1 min 05 s.")
     assert dialog.answer.brief.rating is Rating.GOOD
-    (restart,) = dialog.graphs.chart.drawing.bands
+    restart, change = dialog.graphs.chart.drawing.bands
+    assert (restart.label, change.label) == ("Restart, down for 1 min 05 s", "Memory changed")
     assert restart.end_seconds - restart.start_seconds == pytest.approx(65)
     until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > GIB)
     assert_ends_at_the_engines_values(qtbot, dialog)
