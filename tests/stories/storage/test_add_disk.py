@@ -98,21 +98,19 @@ def test_graph_of_the_new_disk_agrees_with_its_forecast_and_with_the_engine(qtbo
     assert all(curve.stacked for curve in chart_of(dialog).curves)
     assert "Format-Volume" in dialog.buttons.powershell.commands
     assert not len(chart_of(dialog).curve(f"{name}-disk2").measured[0])
-    early, late = np.interp([4.0, 10.0], *chart_of(dialog).curve(f"{name}-disk2").forecast)
-    assert early == 0 < late, "the guest only uses it once it's formatted"
-    new_disk = DiskMetric(vm.id, tuple(dialog.job.new_slots))
-    forecast = dict(zip(*dialog.job.forecast.line(new_disk), strict=True))
-    assert late == pytest.approx(np.mean([rate for rate in forecast.values() if rate]), rel=0.05), "without the noise"
+    assert not chart_of(dialog).curve(f"{name}-disk2").forecast[1].any(), "the guest has no data there"
+    old_disks = DiskMetric(vm.id, tuple(disk.slot for disk in vm.disks))
+    forecast = dict(zip(*dialog.job.forecast.line(old_disks), strict=True))
+    late = np.interp(10.0, *chart_of(dialog).curve("C: and E:").forecast)
+    assert late == pytest.approx(np.mean(list(forecast.values())), rel=0.05), "without the noise"
     assert vm_named(app, name).disks == vm.disks
     # The clock is paused, and the main button starts it.
     bridge.session.set_speed(8)
     press(qtbot, dialog)
     assert_moves(qtbot, chart_of(dialog))
-    until_verdict(
-        qtbot,
-        dialog,
-        f"The disk was added to {name} The guest can use F: now, without a restart. 8 s in all (assumed), ",
-    )
+    until_verdict(qtbot, dialog, "The guest can use F: now, without a restart. 8 s in all (assumed), ")
+    assert dialog.answer.brief.sentence == f"The disk was added to {name}"
+    assert dialog.answer.brief.code == "space-runs-out", "the guest's new data can outgrow the 172 GB of its LUN"
     qtbot.waitUntil(lambda: bridge.latest.time_ns > 10e9)
     pause(qtbot, dialog)
     assert_in_view(qtbot, dialog, chart_of(dialog))
@@ -121,10 +119,10 @@ def test_graph_of_the_new_disk_agrees_with_its_forecast_and_with_the_engine(qtbo
     drawn = [last_value(chart_of(dialog), curve) for curve in ("C: and E:", f"{name}-disk2")]
     first, second, new = (rates[one.disk.slot] for one in disks)
     assert drawn == [first + second, new]
-    assert min(drawn) > 0
+    assert new == 0 < first
     assert sum(drawn) == pytest.approx(bridge.latest.vm_iops[vm.id] * vm.load.disk_bytes_per_io)
     measured = {
-        at: value for at, value in zip(*chart_of(dialog).curve(f"{name}-disk2").measured, strict=True) if at in forecast
+        at: value for at, value in zip(*chart_of(dialog).curve("C: and E:").measured, strict=True) if at in forecast
     }
     assert len(measured) > 1
     assert measured == {at: pytest.approx(forecast[at]) for at in measured}

@@ -144,7 +144,7 @@ def _assumptions(job: AddDiskJob) -> Iterator[str]:
         yield tr("The time for formatting is an estimate.")
     if not source_of(job.cluster, RecordFact.GUEST_SYSTEM, job.vm).is_known:
         yield tr("The guest is assumed to run Windows.")
-    yield tr("The guest uses all its formatted disks equally.")
+    yield tr("The guest uses its disks with data equally. A new, empty disk has no traffic.")
 
 
 # While it runs
