@@ -89,6 +89,7 @@ def test_result_keeps_its_warning_until_it_is_cured(user_in, waits_for_forecast:
     else:
         assert dialog.job.harm() is None
     dialog.accept()
+    assert dialog.job.afterward.is_coming is not waits_for_forecast
     user.skips_to_end_of(dialog)
 
     assert dialog.job.phase is JobPhase.DONE

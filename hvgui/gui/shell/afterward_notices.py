@@ -30,7 +30,7 @@ class AfterwardNotices(QObject):
         bridge.world_replaced.connect(self._forget)
 
     def _try(self, requests: tuple[Request, ...]) -> None:
-        if not is_any_lasting(requests):
+        if self._bridge.is_in_past or not is_any_lasting(requests):
             return
         title = requests[0].title(self._bridge.cluster)
         if len(requests) > 1:

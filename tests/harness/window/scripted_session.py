@@ -74,8 +74,10 @@ class ScriptedSession:
         return future
 
     def afterward(self, _subject: object) -> Future[object]:
-        """Never answer. The same goes for `afterward_again`."""
-        return Future()
+        """Answer that nothing is left behind. The same goes for `afterward_again`."""
+        future: Future[object] = Future()
+        future.set_result(())
+        return future
 
     afterward_again = afterward
     whole_forecast = forecast

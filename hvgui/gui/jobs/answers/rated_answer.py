@@ -95,6 +95,8 @@ def _rated_after_sending(job: Job[Any], brief: Brief, harm: Harm) -> Brief:
 def why_no_afterward(job: Job[Any]) -> str:
     """Return what the row Afterward says without any answer."""
     unchanged = tr("Failover, memory and space aren't affected")
+    if job.phase is not JobPhase.DRAFTING and job.afterward.is_coming:
+        return tr("Calculating...")
     if job.phase is not JobPhase.DRAFTING:
         return unchanged if job.afterward.is_known and not job.phase.can_be_tried_again else tr("Not forecast")
     draft = job.draft

@@ -46,9 +46,15 @@ class SentAfterward(QObject):
         self._trial = None
         self._query.watch(is_wanted=False)
         self._query.ask()
-        if forecast is None and job.backend.is_simulated and is_any_lasting(job.draft.requests):
+        lacks_forecast = forecast is None or forecast is NO_HARM
+        if lacks_forecast and job.backend.is_simulated and is_any_lasting(job.draft.requests):
             self._trial = job.bridge.session.afterward(job.draft.requests)
             job.bridge.follow(self._trial, self._on_trial)
+
+    @property
+    def is_coming(self) -> bool:
+        """Whether the job was sent before its forecast, and its answers haven't arrived."""
+        return self._trial is not None
 
     @property
     def answers(self) -> _Answers:
@@ -77,7 +83,10 @@ class SentAfterward(QObject):
         self._job.update()
 
     def _on_trial(self, trial: Future[_Answers]) -> None:
-        if trial is self._trial and not trial.cancelled() and trial.exception() is None:
+        if trial is not self._trial:
+            return
+        self._trial = None
+        if not trial.cancelled() and trial.exception() is None:
             self._foreseen = trial.result()
             self.is_known = bool(self._foreseen)
-            self._job.update()
+        self._job.update()

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from hvgui.cluster.results.afterward_answer import with_afterward
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm_answer import with_remaining_risks
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.answers.rated_answer import rated_answer, remaining_risks
 from hvgui.gui.jobs.answers.unknowns import with_result_first, with_unknowns
 from hvgui.gui.jobs.job import Job
@@ -35,6 +38,8 @@ def _describe_sent(job: Job[Any], view: ClusterView | None) -> Brief:
 def sent_answer(job: Job[Any], view: ClusterView | None) -> Brief:
     """Return the answer of a job that is running or has ended."""
     brief = _answer_on_work(job, view)
+    if job.afterward.is_coming and brief.rating is Rating.GOOD:
+        brief = replace(brief, rating=Rating.UNKNOWN)
     return with_afterward(brief, job.afterward.answers, is_sent=True, is_done=job.phase.is_over)
 
 
