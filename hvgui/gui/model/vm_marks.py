@@ -53,7 +53,7 @@ class VmMark(NamedTuple):
 
     @property
     def is_time(self) -> bool:
-        """Return whether it's a time, and not a moment."""
+        """Return whether the mark is a time, and not a moment."""
         return self.ended_ns > self.began_ns
 
     @property
@@ -148,7 +148,8 @@ class VmMarkLog:
             course.follow(event)
         course.finish(vm, task, now_ns)
         migrations = filter(None, map(_mark_of_migration, self._migrations.get(vm.id, ())))
-        marks = (mark for mark in (*course.marks, *migrations) if mark.began_ns <= now_ns)
+        # One change of several settings has an event for each.
+        marks = dict.fromkeys(mark for mark in (*course.marks, *migrations) if mark.began_ns <= now_ns)
         return sorted(marks, key=lambda mark: mark.began_ns)
 
     def latest_boot_ns(self, vm: VirtualMachine, now_ns: int) -> int:

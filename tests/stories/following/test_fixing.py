@@ -331,7 +331,7 @@ def test_the_memory_dialog_restarts_a_vm_with_one_confirmation(admin):
     assert [step.state for step in followed.bridge.steps] == [RealStepState.DONE] * 3
     assert (dialog.job.phase, followed.cluster.vms[vm].memory.settings.startup_bytes) == (JobPhase.DONE, 8 * GIB)
     dialog.graphs.redraw()
-    assert [band.label for band in dialog.graphs.chart.drawing.bands].count("Restart") == 1
+    assert sum(band.label.startswith("Restart, down for") for band in dialog.graphs.chart.drawing.bands) == 1
 
 
 def test_a_failure_is_explained_in_full_and_recalled_by_the_next_confirmation(admin, monkeypatch):

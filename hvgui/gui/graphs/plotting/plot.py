@@ -407,7 +407,7 @@ class ShadedBand:
     """Whether the label of a step stands beside it if it doesn't fit, as that of other bands does."""
     strong: bool = True
     is_line: bool = False
-    """Whether it's a moment, which is drawn as a line. That of a `LIMIT` is dashed."""
+    """Whether the band is a moment, which is drawn as a line. That of a `LIMIT` is dashed."""
 
 
 @dataclass(frozen=True)
