@@ -36,6 +36,11 @@
   <url type="homepage">https://github.com/hvgui/hvgui</url>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.13.0" date="2027-01-04">
+      <description>
+        <p>A job says what it leaves behind, a VM's page shows what has happened to it, and VMs can share a base image.</p>
+      </description>
+    </release>
     <release version="0.12.0" date="2027-01-03">
       <description>
         <p>Jobs and boots share all the hardware that they use, and an interrupted change can be finished safely. Labs are saved in file version 13.</p>
