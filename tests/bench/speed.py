@@ -2,6 +2,9 @@
 
 Each measurement has a process of its own. The two sources take turns, and the lowest processor time of each counts.
 The whole table takes about ten minutes for each source. The work itself is in `workloads.py`.
+
+With `--alone`, the samples are the editions that the start page opens. A comparison uses older editions, which both
+sources have.
 """
 
 from __future__ import annotations
@@ -23,6 +26,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
+from hvgui.exchange.building.sample_editions import newest_edition, released_name
 from tests.bench.measuring import say, sized
 from tests.bench.workloads import DRAWN_JOBS, JOB_COMMANDS, LIST_ACTS, SORTED_COLUMNS, WINDOW_WORKLOADS, Figures
 
@@ -66,11 +70,14 @@ class Row(NamedTuple):
     """None: earlier commits can't do the same work."""
 
 
-def table_rows(size: str) -> dict[str, Row]:
+def table_rows(size: str, *, is_compared: bool = True) -> dict[str, Row]:
     """Return the rows by name. The aims hold for the full size only."""
 
     def pick(*values):
         return values[SIZES.index(size)]
+
+    def edition(compared: str) -> str:
+        return compared if is_compared else newest_edition(released_name(compared))
 
     def cluster(nodes: int, vms: int) -> str:
         return f"{nodes} nodes with {vms:,} VMs"
@@ -82,21 +89,23 @@ def table_rows(size: str) -> dict[str, Row]:
         )
 
     day, hour = pick(24, 2, 0.03), pick(1, 0.2, 0.01)
-    samples = (("article-lab", 7), ("small-business", 25), ("todays-business", 80))
-    large, large_vms = pick(("todays-maximum", "8,000"), ("todays-maximum", "8,000"), ("article-lab", "7"))
+    tiny, small, medium = edition("article-lab"), edition("small-business"), edition("todays-business")
+    largest, with_history = edition("todays-maximum"), edition("medium-business-3")
+    samples = ((tiny, 7), (small, 25), (medium, 80))
+    large, large_vms = pick((largest, "8,000"), (largest, "8,000"), (tiny, "7"))
     patched, stormy = pick((16, 400), (8, 160), (3, 6)), pick((100, 1000), (30, 300), (3, 6))
-    planned = pick(("medium-business-3", 20), ("medium-business-3", 2), (4, 2))
+    planned = pick((with_history, 20), (with_history, 2), (4, 2))
     small_site, large_site = pick(((8, 800), (64, 8000)), ((4, 200), (20, 2000)), ((4, 4), (4, 40)))
     analyzed, copied = pick((16, 1000), (8, 400), (3, 6)), pick((64, 8000), (16, 1000), (3, 6))
     small_failure, large_failure = ("site_failure", *small_site), ("site_failure", *large_site)
     start, clicks = ("start", pick(2, 1, 1)), ("clicks", large, *pick((), ("choose",), ()))
     frames = pick(100, 30, 2)
-    drawn = [("todays-business", "80")]
+    drawn = [(medium, "80")]
     if size != "tiny":
         drawn.append((large, large_vms))
     drained = ("drain_frames", large, pick(30, 30, 2))
     listed = ("list_frames", large, frames)
-    capacity = ("capacity_command", pick("medium-business-3", "small-business", "small-business"))
+    capacity = ("capacity_command", pick(with_history, small, small))
     rows = ("capacity_rows", capacity[1])
     return {
         "day": Row([Line(f"{day:g} h of `{name}`, {vms} VMs", ("sample_hours", name, day)) for name, vms in samples]),
@@ -172,7 +181,7 @@ def table_rows(size: str) -> dict[str, Row]:
         "forecast": Row(
             [
                 Line(f"First forecast of {job}, {vms} VMs (elapsed)", ("first_forecasts", name), command)
-                for name, vms in (("todays-business", "80"), (large, large_vms))
+                for name, vms in ((medium, "80"), (large, large_vms))
                 for job, command in JOB_COMMANDS.items()
             ],
             turns=1,
@@ -415,7 +424,9 @@ def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
     if asked.side_by_side and not hasattr(os, "sched_setaffinity"):
         parser.error("Can't keep processes on one core on this system. Leave out --side-by-side.")
     if asked.write and (asked.size != "full" or any((asked.rows, asked.commit, asked.calls, asked.side_by_side))):
-        parser.error("The guide shows the whole table. With --write, use only --against, --alone and --turns.")
+        parser.error("The guide shows the whole table. With --write, use only --alone and --turns.")
+    if asked.write and not asked.alone:
+        parser.error("The guide shows the samples that the start page opens, which earlier commits lack. Add --alone.")
     if asked.calls:
         countable = [name for name, row in table_rows("full").items() if row.lines[0].job[0] not in WINDOW_WORKLOADS]
         if others := [name for name in asked.rows if name not in countable]:
@@ -428,7 +439,8 @@ def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
 def main(words: Sequence[str] | None = None) -> None:
     """Measure the rows, and print the table."""
     asked, lines = _arguments(words), []
-    rows = {name: row for name, row in table_rows(asked.size).items() if name in asked.rows}
+    all_rows = table_rows(asked.size, is_compared=not asked.alone or asked.commit is not None)
+    rows = {name: row for name, row in all_rows.items() if name in asked.rows}
     if asked.side_by_side:
         # Other programs slow a core by 20 % and more from one second to the next. This way they slow both alike.
         os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})

@@ -13,6 +13,8 @@ from typing import Any
 import pytest
 
 from hvgui import Lab
+from hvgui.exchange.building.sample_editions import EDITIONS, newest_edition, released_name
+from hvgui.exchange.building.samples import sample_names
 from tests.bench import run_tiny, speed, workloads
 from tests.bench.plain_inventory import plain_inventory
 
@@ -131,27 +133,37 @@ def test_whole_table_replaces_the_one_in_the_guide(
     figures = ("value", "hour", "lab", "elapsed", "clicks", *speed.JOB_COMMANDS.values(), *speed.DRAWN_JOBS)
     figures += (*speed.LIST_ACTS, *speed.SORTED_COLUMNS)
     monkeypatch.setattr(speed, "run_job", lambda source, *_, **__: dict.fromkeys(figures, seconds[source]))
-    speed.main(["--write", "--size", "full"])
+    speed.main(["--size", "full"])
     printed = capsys.readouterr().out
     assert "| Skip ahead by 1 h, 7 VMs (elapsed) | 7.00 s | 1.00 s | 7.00 | 5 times as fast | yes |" in printed
     assert "8,000 VMs | 500 ms | 1.00 s | 0.50 | 0.95 times as fast | no |" in printed
     assert "| 1,000 live migrations at once, SMB | 3.00 s | 1.00 s | 3.00 | 2 times as fast | yes |" in printed
+    assert "| 24 h of `article-lab`, 7 VMs | 7.00 s |" in printed, "an edition that the baseline has too"
+
+    speed.main(["--write", "--alone", "--size", "full"])
     head = old.partition("<!-- speed -->")[0]
     tail = old.partition("<!-- end of speed -->")[2]
     new = page.read_text(encoding="utf-8")
     assert new.startswith(head) and new.endswith(tail)
     table = new.removeprefix(head).removesuffix(tail)
-    assert "| 24 h of `article-lab`, 7 VMs | 1.00 s |\n" in table and speed.hardware() in table
+    assert f"| 24 h of `{newest_edition('article-lab')}`, 7 VMs | 1.00 s |\n" in table and speed.hardware() in table
     assert speed.BASELINE not in table and "times" not in table, "only today's figures"
-    page.write_text(old, encoding="utf-8")
-    speed.main(["--write", "--alone", "--size", "full"])
-    assert page.read_text(encoding="utf-8") == new
 
     speed.main(["day", "--against", speed.STORM_BASELINE, "--size", "full"])
     assert "7 VMs | 3.00 s | 1.00 s | 3.00 |  |  |" in capsys.readouterr().out, "the aim refers to another commit"
 
 
-@pytest.mark.parametrize("words", ["days", "--turns 0", "--write day", "--write --size short", "--calls click"])
+def test_guide_gives_the_speed_of_the_editions_that_the_start_page_opens() -> None:
+    table = speed.PAGE.read_text(encoding="utf-8").partition("<!-- end of speed -->")[0]
+    measured = {name for name in (*sample_names(), *EDITIONS) if f"`{name}`" in table or f" {name}`" in table}
+    assert measured, "no sample is named"
+    outdated = {name for name in measured if name != newest_edition(released_name(name))}
+    assert not outdated, "Measure again with tests/bench/speed.py --alone --write."
+
+
+@pytest.mark.parametrize(
+    "words", ["days", "--turns 0", "--write --size full", "--write day", "--write --size short", "--calls click"]
+)
 def test_wrong_arguments_are_refused_before_measuring(words: str) -> None:
     with pytest.raises(SystemExit, match="2"):
         speed.main(words.split())
