@@ -127,4 +127,6 @@ class InputSources(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def is_recorded(self) -> bool:
         """Return whether an import has noted the origins of all inputs, so that any of them can be a guess."""
+        if not self.origins:
+            return False  # Most checks ask, for each VM.
         return any(shared.input is not Input.STORAGE_SPEED for shared in self.origins)

@@ -109,7 +109,8 @@ def migration_problems(
 
 def live_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Yield the warnings that a live migration has on a real cluster."""
-    yield from checkpoint_memory_notes(cluster, (vm,))
+    if vm.snapshots:
+        yield from checkpoint_memory_notes(cluster, (vm,))
     if not cluster.gaps.is_recorded:
         return
     yield from workgroup_problems(cluster, (vm.owner, to))

@@ -185,8 +185,8 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert confirmation.answer.text.startswith("The blackout should be short\nSQL01 moves to ")
     assert [figure.label for figure in confirmation.answer.brief.figures] == ["in all", "blackout"]
     assert confirmation.checked.line.text.startswith("Checked 0 s ago: SQL01 is running on ")
-    assert confirmation.afterward.line.rating is confirmation.proposal.afterward.rating is Rating.GOOD
-    assert "peak" not in confirmation.afterward.line.text and confirmation.peak.isVisible()
+    assert confirmation.answer.brief.afterward[0].short_text == "Any one node can fail at this load"
+    assert confirmation.peak.isVisible() and not confirmation.afterward.isVisible(), "The row says it already."
     assert (confirmation.peak.line.rating, confirmation.peak.line.text) == (Rating.WARNING, PEAK_NOT_MEASURED)
     assert confirmation.own_functions.text().startswith("hvgui's own functions: Get-VMRole finds the VM's role")
     assert f"FailoverClusters\\Move-ClusterVirtualMachineRole -Node '{target}'" in confirmation.code.toPlainText()

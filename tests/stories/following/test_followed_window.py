@@ -250,8 +250,13 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     asked: list[object] = []
     monkeypatch.setattr(rehearsing, "open_rehearsal", lambda *_: None)
     monkeypatch.setattr(followed.session, "submit", asked.append)
-    for way in ("prepare", "send"):
-        monkeypatch.setattr(followed.gate, way, lambda *arguments: asked.append(arguments))
+    monkeypatch.setattr(followed.gate, "send", asked.append)
+    prepare = followed.gate.prepare
+
+    def only_preview(*arguments, is_preview=False):
+        return prepare(*arguments, is_preview=True) if is_preview else asked.append(arguments)
+
+    monkeypatch.setattr(followed.gate, "prepare", only_preview)
     vm = next(vm for vm in followed.cluster.vms.values() if vm.is_running and vm.memory.settings.dynamic)
     refs = {Kind.VM: vm_ref(vm.id), Kind.NODE: node_ref(vm.owner)}
     pressed: dict[str, list[str]] = {}

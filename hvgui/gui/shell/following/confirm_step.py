@@ -9,9 +9,10 @@ from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
@@ -306,7 +307,7 @@ class ConfirmStep(QuestionDialog):
         self.table.show_differences(proposal.differences)
         self.change.setVisible(bool(proposal.change))
         self.change.show_line(RemarkLine(None, Rating.IN_PROGRESS, proposal.change))
-        self._show_afterward(verdict_afterward(proposal), adds_load=proposal.adds_load)
+        self._show_afterward(proposal)
         self.checked.show()
         self.way_back.show()
         self.way_back.show_line(RemarkLine(None, Rating.IN_PROGRESS, _describe_way_back(proposal)))
@@ -332,11 +333,12 @@ class ConfirmStep(QuestionDialog):
             text = tr("Not tried on {name} yet. {account}", name=name, account=text)
         self.runs_as.setText(text)
 
-    def _show_afterward(self, verdict: StatedVerdict | None, *, adds_load: bool) -> None:
+    def _show_afterward(self, proposal: StepProposal) -> None:
         """Show the verdict. A doubt about the peak gets its own row, so that it's never beside a green check mark."""
+        verdict = verdict_afterward(proposal)
         has_doubt = verdict is not None and bool(verdict.at_present_load)
-        self.afterward.setVisible(verdict is not None and verdict.sentence not in self.answer.brief.sentence)
-        self.peak.setVisible(has_doubt and adds_load)
+        self.afterward.setVisible(verdict is not None and not _has_verdict(self.answer.brief, verdict))
+        self.peak.setVisible(has_doubt and proposal.adds_load)
         self.peak.show_line(_line_of(Rating.UNKNOWN, PEAK_NOT_MEASURED))
         if verdict is not None:
             template = "Afterward, at the present load: {verdict}" if has_doubt else "Afterward: {verdict}"
@@ -423,6 +425,15 @@ class ConfirmStep(QuestionDialog):
         self._typing.stop()
         self._stop_preparing()
         super().done(result)
+
+
+def _has_verdict(brief: Brief, verdict: StatedVerdict) -> bool:
+    """Return whether the headline or the row Afterward gives this verdict already."""
+    if verdict.sentence in brief.sentence:
+        return True
+    # A flaw keeps its whole sentence, because the row has only a few words for it.
+    is_yes = verdict.value is VerdictValue.YES
+    return is_yes and any(answer.sentence == verdict.sentence for answer in brief.afterward)
 
 
 def _line_of(rating: Rating, text: str) -> RemarkLine:
