@@ -138,9 +138,9 @@ def test_measured_week_is_scaled_replaced_and_brought_back(qtbot: QtBot, own: Ap
 
     change("cpu shape", CurveKind.DAILY)
     assert cluster_of(own).vms[VmId(0)].load.cpu.period_seconds == 86_400
-    qtbot.waitUntil(lambda: sources() == ["entered", "simulated"])
+    qtbot.waitUntil(lambda: sources() == ["entered", "measured"])
     change("cpu shape", CurveKind.RECORDED)
-    qtbot.waitUntil(lambda: sources() == ["simulated", "simulated"])
+    qtbot.waitUntil(lambda: sources() == ["measured", "measured"])
     assert cluster_of(own).vms[VmId(0)].load.cpu.period_seconds == 3_600
     change("cpu level", 0.07)
     load = cluster_of(own).vms[VmId(0)].load

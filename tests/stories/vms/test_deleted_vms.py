@@ -28,6 +28,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.clusters.small_cluster import CLIENTS
 from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.user_actions import open_settings, press, reveal, trigger
 
 VM, OTHER = VmId(0), VmId(1)
@@ -182,6 +183,7 @@ def test_duplicate_guests_on_one_network_are_marked_until_one_stops(qtbot: QtBot
     assert "Generalize the guest with Sysprep, or shut it down" in tip
     reveal(panes, vm_ref(OTHER))
     _tab(app, "Properties")
+    finish_deferred_work()
     summary = panes.details.findChildren(SummaryTab)[0]
     said = {one.property("caption"): one.text() for one in summary._values}
     assert said["SID"] == sid_of(bridge.cluster.vms[VM])

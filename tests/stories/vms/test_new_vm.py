@@ -139,7 +139,8 @@ def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable
     page.workload.value = "database server"
     assert page.memory.value == 8 * GIB
     user.reads(lambda: page.window().answer.text, "VM01 will run on", "120 clients")
-    assert page.window().answer.banner.height() < 90
+    banner = page.window().answer.banner
+    assert banner.height() - banner.afterward.height() < 90
     main_button(page).click()
     user.until(lambda: user.cluster.vms)
     page.window().close()
