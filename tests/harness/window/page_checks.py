@@ -20,6 +20,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.details.vm.history import VmHistory
 from hvgui.gui.features.health.finding_row import HealthRow
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.tables.list_cells import MARGIN, ListHeader
@@ -65,7 +66,8 @@ def height_in_sight(widget: QWidget) -> int:
 
 def small_picture(page: QWidget) -> Iterator[str]:
     """Yield the page's largest picture or graph if too little of it is in sight. Those on cards don't count."""
-    pictures = [part for part in _shown(page) if isinstance(part, PaintedChart | Chart)]
+    # The four low graphs of a VM share their time axis, and are read as one picture.
+    pictures = [part for part in _shown(page) if isinstance(part, PaintedChart | Chart | VmHistory)]
     pictures = [part for part in pictures if not any(isinstance(above, GraphCard) for above in _ancestors(part))]
     largest = max(pictures, key=height_in_sight, default=None)
     if largest is None:

@@ -530,8 +530,9 @@ def _assert_answer_fits(qtbot, dialog, name):
     assert not cut_texts(band), name
     assert_on_screen(dialog, LAPTOP)
     assert band.visibleRegion().boundingRect() == band.rect(), name
-    assert band.height() < (STEADY_LINES + 2) * band.fontMetrics().lineSpacing(), name
-    assert band.words.accessibleName() == dialog.answer.brief.spoken
+    row_height = band.afterward.row_height if band.afterward.isVisible() and not band.afterward.is_only_signs else 0
+    assert band.height() - row_height < (STEADY_LINES + 2) * band.fontMetrics().lineSpacing(), name
+    assert band.words.accessibleName() == f"{dialog.answer.brief.spoken} {dialog.answer.brief.afterward_text}".rstrip()
     if name in JOBS_WITH_TWO_FIGURES:
         assert len(dialog.answer.brief.figures) >= 2, name
         # A long warning may take the room of the last one.
