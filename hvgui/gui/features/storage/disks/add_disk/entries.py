@@ -224,15 +224,19 @@ def entries_like(entries: Sequence[DiskEntry], request: AddDisks) -> list[DiskEn
 
 
 def _entry_like(entry: DiskEntry, disk: DiskToAdd) -> DiskEntry:
-    if not isinstance(disk, NewDisk):
-        return replace(entry, slot=disk.slot)
+    if isinstance(disk, ExistingDisk):
+        return replace(entry, source=DiskSource.EXISTING, file=disk.key, slot=disk.slot, is_shared=disk.shared)
+    if isinstance(disk, PassThroughDisk):
+        return replace(entry, source=DiskSource.WHOLE_LUN, lun=disk.lun, slot=disk.slot)
     return replace(
         entry,
         source=DiskSource.NEW,
         kind=disk.kind,
         name=disk.name,
+        size_bytes=disk.size_bytes or entry.size_bytes,  # A differencing disk has its parent's.
         place=entry.place if disk.folder else StoragePlace(disk.volume, disk.lun, disk.local_node),
         parent=disk.parent,
         slot=disk.slot,
+        is_shared=disk.shared,
         count=entry.disk_count,
     )
