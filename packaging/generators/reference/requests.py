@@ -33,8 +33,8 @@ _NAMED: dict[object, str] = {
 }
 _TABLES = {
     "disks": "a list of tables, see below",
-    "links": "a list of `{ network, speed }`",
-    "paths": "a list of `{ san, speed }`",
+    "links": "a list of tables of **`network`** and `speed`",
+    "paths": "a list of tables of **`san`** and `speed`",
     "video": "true, false or a table of `rate` and `buffer`",
 }
 """Keys that are checked before their type is known."""
