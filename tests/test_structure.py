@@ -22,19 +22,24 @@ def imports() -> dict[str, set[str]]:
     return {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
 
 
+@pytest.mark.checklist
 def test_each_request_is_handled_in_the_file_of_the_same_name() -> None:
     misplaced = {}
     for request in REQUEST_TYPES.values():
-        handled = next(kind for kind in request.__mro__ if kind in HANDLERS)
+        handled = next((kind for kind in request.__mro__ if kind in HANDLERS), None)
+        assert handled, f"Give {request.__name__} a `@handles` function, in a file that `handlers.py` imports."
         if HANDLERS[handled].__module__ != handled.__module__.replace(".requests.", ".engine.procedures."):
             misplaced[request.__name__] = HANDLERS[handled].__module__
-    assert misplaced == {}
+    assert misplaced == {}, "Put the request's `@handles` function into the file of the same name in engine/procedures."
 
 
+@pytest.mark.checklist
 def test_catalogue_imports_every_module_of_a_subject(imports: dict[str, set[str]]) -> None:
     """A module that it missed would define requests that a saved lab can't be decoded with."""
     defining = {request.__module__ for request in REQUEST_TYPES.values()}
-    assert defining <= imports["hvgui.requests.catalogue"]
+    assert defining <= imports["hvgui.requests.catalogue"], (
+        "Import the request's module in hvgui/requests/catalogue.py."
+    )
 
 
 def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) -> None:

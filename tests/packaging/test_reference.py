@@ -19,6 +19,7 @@ PAGES = [*sorted(GUIDE.glob("*/*.md")), INVENTORY_FORMAT]
 TEXT = "".join(path.read_text(encoding="utf-8") for path in PAGES)
 
 
+@pytest.mark.checklist
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.name)
 def test_generated_tables_are_up_to_date(path):
     page = path.read_text(encoding="utf-8")
@@ -31,10 +32,15 @@ def test_every_table_is_on_one_page():
     assert len({one["mark"] for one in found}) == len(found) == len(re.findall("<!-- end of (?!speed)", TEXT))
 
 
+@pytest.mark.checklist
 def test_every_command_and_request_is_described_once():
-    assert sorted(re.findall(r"^### hvgui (\S+)$", TEXT, re.MULTILINE)) == sorted(COMMANDS)
+    assert sorted(re.findall(r"^### hvgui (\S+)$", TEXT, re.MULTILINE)) == sorted(COMMANDS), (
+        "Name the command in a comment <!-- commands ... --> of the guide's reference, and run write_reference.py."
+    )
     tables = "".join(one[0] for one in MARKED.finditer(TEXT) if one["name"] == "requests")
-    assert sorted(re.findall(r"^\| `(?!do`)([\w-]+)`", tables, re.MULTILINE)) == sorted(REQUEST_TYPES)
+    assert sorted(re.findall(r"^\| `(?!do`)([\w-]+)`", tables, re.MULTILINE)) == sorted(REQUEST_TYPES), (
+        "Run write_reference.py. A new file of requests first needs a comment <!-- requests ... --> in the reference."
+    )
 
 
 def test_every_request_key_documents_its_format():

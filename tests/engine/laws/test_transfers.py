@@ -147,6 +147,7 @@ def _kinds_with_flow(parent=Procedure):
         yield from _kinds_with_flow(kind)
 
 
+@pytest.mark.checklist
 def test_every_kind_of_transfer_has_a_case():
     with_laws_of_their_own = {LiveMigration.__name__}
     # These only differ from a merge or a restore in what follows it.
@@ -157,4 +158,6 @@ def test_every_kind_of_transfer_has_a_case():
         while procedures := list(lab.world.procedures.values()):
             tried.update(type(procedure).__name__ for procedure in procedures if procedure.flow is not None)
             lab.step()
-    assert set(_kinds_with_flow()) == tried | with_laws_of_their_own | like_another
+    assert set(_kinds_with_flow()) == tried | with_laws_of_their_own | like_another, (
+        "Say what the transfer asks of each device, in JOBS in transfer_labs.py, or list it in `like_another` here."
+    )

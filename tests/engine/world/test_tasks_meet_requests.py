@@ -161,8 +161,11 @@ def check_luns(world: World) -> None:
         assert world.procedures or len({vm.owner for vm in vms}) <= 1
 
 
+@pytest.mark.checklist
 def test_every_kind_of_task_is_tried() -> None:
-    assert {kind for kind, _ in TASKS.values()} == set(TaskKind)
+    assert {kind for kind, _ in TASKS.values()} == set(TaskKind), (
+        "Add a request that starts the task to TASKS in this file."
+    )
 
 
 @pytest.mark.thorough

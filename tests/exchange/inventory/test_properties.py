@@ -34,9 +34,12 @@ def written_names() -> set[str]:
     return {*assigned, *(name for names in lists for name in re.findall(r"'(\w+)'", names))}
 
 
+@pytest.mark.checklist
 def test_every_property_in_the_script_has_a_row() -> None:
     assert len(written_names()) > 200
-    assert written_names() - {path.rpartition(".")[2] for path in OF_THE_COLLECTOR} == set()
+    assert written_names() - {path.rpartition(".")[2] for path in OF_THE_COLLECTOR} == set(), (
+        "Say what the property's absence means, in resources/collector/properties.toml."
+    )
 
 
 def test_every_row_is_in_the_script() -> None:

@@ -33,11 +33,14 @@ def own_host(real: MockCluster) -> Iterator[MockCluster]:
     real.do("$env:COMPUTERNAME = $question.given", before)
 
 
+@pytest.mark.checklist
 def test_every_request_of_a_host_has_a_case() -> None:
     no_steps_of_hosts = (*ONLY_SIMULATED, *LEAVES_NO_TRACE, *NEED_A_SHARED_VOLUME)
     kinds = {kind for kind in REQUEST_TYPES.values() if not kind.needs_cluster}
     steps = {kind for kind in kinds if not issubclass(kind, no_steps_of_hosts)}
-    assert steps - {type(case.request) for case in HOST_CASES} == set()
+    assert steps - {type(case.request) for case in HOST_CASES} == set(), (
+        "Decide whether one host can do it: add a case to runbook_cases.py or host_cases.py, or set `needs_cluster`."
+    )
 
 
 def test_no_copy_for_a_host_needs_a_cluster_or_winrm() -> None:

@@ -171,10 +171,13 @@ def noticed_by_lab(request: Request, rehearsal: Rehearsed) -> Iterator[tuple[str
             yield name, cluster
 
 
+@pytest.mark.checklist
 def test_every_kind_of_step_is_known_to_have_a_way_back_or_not() -> None:
     steps = {name for name, kind in REQUEST_TYPES.items() if not issubclass(kind, (*ONLY_SIMULATED, *LEAVES_NO_TRACE))}
     tried = {case.request.__struct_config__.tag for case in GUARDED_CASES}
-    assert steps - tried == {*CAN_BE_UNDONE.split(), "force-quorum"}, "Add a case, or enter it in CAN_BE_UNDONE."
+    assert steps - tried == {*CAN_BE_UNDONE.split(), "force-quorum"}, (
+        "Decide whether the step can be undone: list it in CAN_BE_UNDONE in this file, or add it to GUARDED_CASES."
+    )
 
 
 @pytest.mark.quick_cases("delete-saved-state")

@@ -172,7 +172,7 @@ def assert_every_request_has_only_known_paths(cluster: Cluster, known: tuple[str
             copied.add(outcome)
             assert made_up_in(copied_lines(request, cluster), allowed) == [], request
     kinds = {kind for kind in REQUEST_TYPES.values() if not issubclass(kind, (*ONLY_SIMULATED, *LEAVES_NO_TRACE))}
-    assert kinds - tried == set()
+    assert kinds - tried == set(), "Add an example of the request to every_request.py."
 
 
 @pytest.fixture

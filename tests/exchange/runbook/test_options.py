@@ -179,6 +179,7 @@ def dropped_fields(kind: type[Request]) -> list[str]:
     return dropped
 
 
+@pytest.mark.checklist
 @pytest.mark.quick_cases("*Migrate*", "*Disk*", "*Memory*", "CloneVm")
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.__name__)
 def test_each_field_changes_the_script(kind: type[Request]) -> None:

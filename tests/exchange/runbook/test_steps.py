@@ -161,6 +161,7 @@ def test_script_runs_exactly_as_it_is_written(profile: str, real: MockCluster) -
     assert differences_from_lab(real, request, rehearsal) == {}
 
 
+@pytest.mark.checklist
 def test_every_request_that_can_be_a_step_has_a_case() -> None:
     never_steps = (*ONLY_SIMULATED, *LEAVES_NO_TRACE)
     steps = {kind for kind in REQUEST_TYPES.values() if not issubclass(kind, never_steps)}

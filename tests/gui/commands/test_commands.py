@@ -55,6 +55,7 @@ def test_ids_and_shortcuts_are_unique_and_icons_exist() -> None:
         assert sum(bool(way) for way in (command.request, command.run, command.choices)) == 1, command.id
 
 
+@pytest.mark.checklist
 @pytest.mark.thorough
 def test_every_request_can_be_made_from_the_window(window: MainWindow, office_bridge: Bridge) -> None:
     """Each request type of the catalogue is built by a command, or by a dialog that a command opens."""
@@ -149,7 +150,9 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     by_dialog |= {"cancel-migration", "cancel-import", "add-csv", "set-reservations", "add-node"}
     by_dialog |= {"turn-on-maintenance", "turn-off-maintenance", "take-volume-offline", "bring-volume-online"}
     by_dialog |= {"turn-on-redirected-access", "turn-off-redirected-access"}
-    assert set(REQUEST_TYPES) == built | by_dialog
+    assert set(REQUEST_TYPES) == built | by_dialog, (
+        "Decide how the window makes the request: give a command its `request`, or list it in `by_dialog` here."
+    )
 
 
 @pytest.mark.thorough

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import pytest
 from msgspec import inspect
 
 import hvgui
@@ -88,6 +89,7 @@ def kinds_of_today() -> set[str]:
     return kinds_of(saved_world._WorldRecord, AnyRequest, EventDetails)
 
 
+@pytest.mark.checklist
 def test_record_kinds_match_the_file_version() -> None:
     recorded = set(RECORDED.read_text(encoding="utf-8").splitlines()) if RECORDED.exists() else set()
     assert sorted(kinds_of_today() ^ recorded) == [], RAISE_IT if is_released() else RECORD_IT

@@ -208,11 +208,12 @@ def test_profile_is_given_by_name_or_by_table(tmp_path: Path) -> None:
     assert (profile.limits.vms, profile.limits.nodes) == (9000, PROFILES["2012 R2"].limits.nodes)
 
 
+@pytest.mark.checklist
 def test_every_profile_key_and_request_is_documented() -> None:
     pages = (page.read_text(encoding="utf-8") for page in shipped_file("guide/8-reference").glob("*.md"))
     explained = set(re.findall(r"`([a-z_-]+)`", " ".join(pages)))
-    assert set(profile_keys()) <= explained
-    assert set(REQUEST_TYPES) <= explained
+    assert set(profile_keys()) <= explained, "Explain the key in the guide's reference."
+    assert set(REQUEST_TYPES) <= explained, "Run packaging/generators/write_reference.py."
 
 
 def test_overrides_of_vms_by_pattern_leave_the_others_alone(tmp_path: Path) -> None:

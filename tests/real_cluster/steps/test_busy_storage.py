@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 
+import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind
@@ -49,5 +50,8 @@ def test_running_jobs_are_named_and_the_measured_wait_beats_the_estimate(tmp_pat
     assert (jobs[:2], "DC01" in jobs, "WEB01" in jobs) == ("2 ", True, True)
 
 
+@pytest.mark.checklist
 def test_every_job_that_writes_disks_has_a_name():
-    assert busy_storage._JOB_NAMES.keys() == {kind for kind in TaskKind if kind.writes_disks}
+    assert busy_storage._JOB_NAMES.keys() == {kind for kind in TaskKind if kind.writes_disks}, (
+        "Name the kind of task in _JOB_NAMES in real_cluster/steps/busy_storage.py."
+    )

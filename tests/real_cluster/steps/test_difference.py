@@ -55,6 +55,7 @@ def _vary(value, path=""):
         pytest.fail(f"Give {path} a row and an example value, or say in vm_fields.py why it needs none.")
 
 
+@pytest.mark.checklist
 def test_every_field_of_a_vm_has_a_row_or_a_reason_for_none():
     before = Cluster(small_record())
     plain = before.vms[0]
@@ -76,7 +77,7 @@ def test_every_field_of_a_vm_has_a_row_or_a_reason_for_none():
         assert all(change.now != change.afterward for change in difference.changes), path
         if not difference.changes:
             without_row.add(path)
-    assert without_row == FIELDS_WITHOUT_ROW
+    assert without_row == FIELDS_WITHOUT_ROW, "Give the field a row in vm_values.py, or say in vm_fields.py why not."
 
 
 def _with_vm(cluster, vm):

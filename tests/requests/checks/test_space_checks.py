@@ -133,11 +133,14 @@ def _about_space(request: Request, cluster: Cluster, place: str) -> list[Problem
     return [problem for problem in problems if problem.code in _SPACE_CODES and NAMES[place] in problem.message]
 
 
+@pytest.mark.checklist
 def test_every_request_that_writes_has_a_case() -> None:
     writes = re.compile(r"\b(writing|writing_in|writing_disks|saving)\(")
     kinds = {tag for tag, kind in REQUEST_TYPES.items() if writes.search(inspect.getsource(kind.effects))}
     assert len(kinds) > 8
-    assert kinds <= WRITES.keys() | _THROUGH_THE_SAME_CHECK
+    assert kinds <= WRITES.keys() | _THROUGH_THE_SAME_CHECK, (
+        "The request writes files: add a case to WRITES in this file, or list it in _THROUGH_THE_SAME_CHECK."
+    )
 
 
 @pytest.mark.quick_cases("add-disks-drive", "add-disks-share")

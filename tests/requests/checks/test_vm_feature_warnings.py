@@ -109,19 +109,25 @@ enable-storage-maintenance evict-node new-vm take-volume-offline turn-on-mainten
 """The requests on VMs that neither move, save, shut down nor copy one: settings, work inside a guest, and failures."""
 
 
+@pytest.mark.checklist
 def test_every_property_of_a_vm_is_in_the_table_or_is_no_equipment() -> None:
     of_vms = {path.removeprefix("vms.") for path in properties() if path.startswith("vms.") and path.count(".") == 1}
     in_table = {name for values in EQUIPMENT.values() for name in values}
-    assert of_vms - in_table == set(NO_EQUIPMENT.split())
+    assert of_vms - in_table == set(NO_EQUIPMENT.split()), (
+        "Decide whether the property can spoil a job: add it to TABLE and equipped_vms.py, or to NO_EQUIPMENT."
+    )
     assert set(TABLE) == set(EQUIPMENT)
     vms = [equipped(EQUIPMENT[name]).vms[VM] for name in ("assigned device", "GPU partition")]
     assert {device.kind for vm in vms for device in vm.devices} == set(DeviceKind)
 
 
+@pytest.mark.checklist
 def test_every_request_that_reaches_a_vm_is_a_job_of_the_table_or_unconcerned() -> None:
     reaching = {name for name, kind in REQUEST_TYPES.items() if kind in ACTIONS or "vm" in kind.__struct_fields__}
     tried = {job.request.__struct_config__.tag for job in jobs_in(equipped({}))}
-    assert reaching - tried == set(UNCONCERNED.split())
+    assert reaching - tried == set(UNCONCERNED.split()), (
+        "Decide whether a VM's equipment can spoil the request: add it to equipped_vms.py, or to UNCONCERNED here."
+    )
 
 
 def problems_of(job: Job) -> set[str]:

@@ -129,11 +129,14 @@ def test_only_the_listed_kinds_of_request_have_effects() -> None:
             assert actions == ([RequestAction.CONFIGURE] if kind in VM_SETTINGS else []), kind
 
 
+@pytest.mark.checklist
 def test_each_request_says_what_it_does() -> None:
     actions = defaultdict(set)
     for request, state in requests_in(imported(spoiled())):
         actions[type(request)].update(effect.action for effect in request.effects(state))
-    assert {kind: of_kind & ENDANGERED for kind, of_kind in actions.items()} == ACTIONS
+    assert {kind: of_kind & ENDANGERED for kind, of_kind in actions.items()} == ACTIONS, (
+        "Decide which faults endanger the request: its `effects` must agree with ACTIONS in endangered_requests.py."
+    )
 
 
 @pytest.mark.parametrize("has_pool", [False, True])

@@ -206,13 +206,19 @@ def faults_of(found: dict[str, Answer], *, must_warn: bool, is_host: bool = Fals
             yield f"{kind} gets a plain yes"
 
 
+@pytest.mark.checklist
 def test_every_request_for_a_real_cluster_is_joined() -> None:
     kinds = (REQUEST_TYPES[kind] for kind in filter(_is_real, REQUEST_TYPES))
-    assert [kind for kind in kinds if kind.check is not JoinedRequest.check] == []
+    assert [kind for kind in kinds if kind.check is not JoinedRequest.check] == [], (
+        "Derive the request from JoinedRequest, and leave `check` to that class."
+    )
 
 
+@pytest.mark.checklist
 def test_every_kind_of_request_is_tried() -> None:
-    assert set(filter(_is_real, REQUEST_TYPES)) - examples().keys() == NEED_OTHER_OBJECTS
+    assert set(filter(_is_real, REQUEST_TYPES)) - examples().keys() == NEED_OTHER_OBJECTS, (
+        "Give the request its keys in VALUES in this file, or list it in NEED_OTHER_OBJECTS."
+    )
 
 
 @pytest.mark.quick_cases("2019")

@@ -127,8 +127,11 @@ def test_a_load_must_make_sense(curve: LoadCurve) -> None:
     assert blockers(SetLoad(vm=VM, load=Load(cpu=curve)).check(Cluster(small_record())))
 
 
+@pytest.mark.checklist
 def test_every_request_is_in_the_catalog_and_round_trips() -> None:
-    assert {type(request) for request in ONE_OF_EACH} == set(get_args(AnyRequest)) == set(REQUEST_TYPES.values())
+    assert {type(request) for request in ONE_OF_EACH} == set(get_args(AnyRequest)) == set(REQUEST_TYPES.values()), (
+        "Add an example of the request to ONE_OF_EACH in tests/harness/request_cases/every_request.py."
+    )
     for request in ONE_OF_EACH:
         assert msgspec.msgpack.decode(msgspec.msgpack.encode(request), type=AnyRequest) == request
         assert REQUEST_TYPES[str(type(request).__struct_config__.tag)] is type(request)

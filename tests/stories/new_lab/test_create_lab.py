@@ -130,9 +130,12 @@ def test_articles_lab_is_one_choice_that_discards_nothing(user: Planner) -> None
     assert user.form.plan == own
 
 
+@pytest.mark.checklist
 def test_every_choice_of_a_plan_has_a_field(user: Planner) -> None:
     offered = {name for section in user.form.sections for name in section.problem_fields()}
-    assert set(LabPlan.__struct_fields__) - offered == {"seed"}
+    assert set(LabPlan.__struct_fields__) - offered == {"seed"}, (
+        "Give the choice a field in gui/features/new_lab/create_lab, or list it here."
+    )
 
 
 _MISTAKES = (

@@ -45,8 +45,11 @@ def _rows(app, ref):
     return {caption: value for _, rows in sections for caption, value in rows}
 
 
+@pytest.mark.checklist
 def test_every_optional_setting_has_properties_of_the_format():
-    assert OPTIONAL_PROPERTIES.keys() == set(OptionalSetting)
+    assert OPTIONAL_PROPERTIES.keys() == set(OptionalSetting), (
+        "Say in OPTIONAL_PROPERTIES which properties of an inventory the setting is read from."
+    )
     assert {path for paths in OPTIONAL_PROPERTIES.values() for path in paths} <= inventory_properties().keys()
 
 

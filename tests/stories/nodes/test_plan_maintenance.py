@@ -287,10 +287,13 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     assert _forecast(qtbot, visible_widget(app, MaintenanceDialog)).title.startswith("Upgrade 3 nodes")
 
 
+@pytest.mark.checklist
 def test_every_choice_is_visible_in_the_form() -> None:
     with_field = {"is_upgrade", "nodes", "start_ns", "end_ns", "install_seconds", "restart_seconds", "nodes_at_once"}
     with_field |= {"moves_back", "waits_for_repair", "protected_vms", "protected_tags", "unmovable"}
-    assert set(MaintenanceChoices.__struct_fields__) == with_field | set(OTHER_CHOICES)
+    assert set(MaintenanceChoices.__struct_fields__) == with_field | set(OTHER_CHOICES), (
+        "Give the choice a field and list it here, or let the form show it through OTHER_CHOICES."
+    )
 
 
 def test_more_than_twelve_findings_are_shown_on_request(qtbot: QtBot) -> None:

@@ -179,9 +179,12 @@ def test_an_operation_that_is_the_only_task_is_followed_to_its_end(
     assert _row(model, 0)[2] == "Succeeded"
 
 
+@pytest.mark.checklist
 def test_every_followed_request_has_a_caption() -> None:
     named = [*JOB_KINDS.operations, *OTHER_OPERATIONS]
-    assert sorted(named) == sorted({*ENDINGS, *AT_ONCE})
+    assert sorted(named) == sorted({*ENDINGS, *AT_ONCE}), (
+        "Name the operation in its job's JobKind, or in OTHER_OPERATIONS in gui/jobs/listing/names.py."
+    )
     assert set(named) - set(REQUEST_TYPES) == {"repair-volume", "rebalance-pool"}, "only these need no request"
 
 

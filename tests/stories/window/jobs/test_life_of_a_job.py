@@ -481,6 +481,7 @@ def test_job_on_hardware_opens_after_the_lab_was_reopened(user, qtbot):
     assert user.rating in (Rating.GOOD, Rating.IN_PROGRESS)
 
 
+@pytest.mark.checklist
 @pytest.mark.thorough
 def test_story_has_every_kind_of_job(qtbot, furnished):
     kinds = set()
@@ -496,7 +497,9 @@ def test_story_has_every_kind_of_job(qtbot, furnished):
             case.prepare(user)
         kinds.add(type(user.opens_form()))
         user.dialog.close()
-    assert kinds == {kind.load_job() for kind in JOB_KINDS.entries}
+    assert kinds == {kind.load_job() for kind in JOB_KINDS.entries}, (
+        "Tell the life of the job: add it to CASES in this file, or to CASES_WITHOUT_LAB_TIME."
+    )
 
 
 JOBS_WITH_TWO_FIGURES = ("migrate", "add disk", "import", "memory", "expand disk", "move storage", "new vm", "extend")

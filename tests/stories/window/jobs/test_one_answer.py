@@ -181,9 +181,12 @@ def test_line_and_dialog_have_one_color_and_one_headline(qtbot, furnished, comma
         assert result.rating.is_trouble is running.rating.is_trouble, "these keep their color"
 
 
+@pytest.mark.checklist
 def test_every_job_has_a_case():
     rows = (*jobs_of_san(Cluster(san_lab("sound", 0))), *jobs_of_pool(Cluster(pool_lab("sound", 0))))
-    assert {command for command, _, _ in rows} == set(_COMMANDS)
+    assert {command for command, _, _ in rows} == set(_COMMANDS), (
+        "List the job's command both in job_commands.py and in _COMMANDS in this file."
+    )
 
 
 @pytest.mark.thorough
