@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import Future
+from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.results.afterward import AfterwardAnswer, warnings_among
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.lasting import is_any_lasting
 from hvgui.requests.core.request import Request
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
 
 _Answers = tuple[AfterwardAnswer, ...]
 _MAX_WARNINGS = 3

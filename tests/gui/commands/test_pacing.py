@@ -311,7 +311,7 @@ def test_cards_of_a_new_summary_come_later_and_have_the_latest_values(qtbot: QtB
     paced.resize(1240, 900)
     QApplication.processEvents()
     paced.panes.show_tab(node_ref(0), "summary")
-    paced.panes.reveal(vm_ref(VM))
+    paced.panes.show_tab(vm_ref(VM), "properties")
     summary = paced.panes.details.tabs.currentWidget()
     assert not [one for one in summary.findChildren(QLabel) if one.property("caption")]
     cluster = paced.context.cluster
@@ -488,8 +488,9 @@ def test_overdue_calls_get_a_turn_each(qapp: QApplication, monkeypatch: pytest.M
 
 
 @pytest.mark.thorough
-def test_summary_is_built_without_selectable_labels_until_the_pointer_arrives(paced: MainWindow) -> None:
-    values = [one for one in paced.panes.details.tabs.currentWidget().findChildren(QLabel) if one.property("caption")]
+def test_summary_is_built_without_selectable_labels_until_the_pointer_arrives(window: MainWindow) -> None:
+    window.panes.show_tab(vm_ref(VM), "properties")
+    values = [one for one in window.panes.details.tabs.currentWidget().findChildren(QLabel) if one.property("caption")]
     selectable = Qt.TextInteractionFlag.TextSelectableByMouse
     QApplication.sendEvent(values[0], QEnterEvent(QPointF(), QPointF(), QPointF()))
     assert [one for one in values if one.textInteractionFlags() & selectable] == values[:1]

@@ -49,6 +49,9 @@ def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     panes.reveal(vm_ref(0))
     vm = panes.cluster_view.cluster.vms[panes.details.ref.vm]
     heard = {_announced(label)[1] for label in panes.details.findChildren(QLabel)}
+    assert "1 virtual processor" in heard
+    panes.details.open_tab("properties")
+    heard = {_announced(label)[1] for label in panes.details.findChildren(QLabel)}
     assert f"Virtual processors: {vm.vcpus}" in heard
     assert f"Owner node: {panes.cluster_view.cluster.nodes[vm.owner].name}" in heard
 

@@ -25,6 +25,7 @@ from hvgui.gui.model.labels.network import connections_of
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.labels.storage import disk_size_text, place_text
 from hvgui.gui.model.labels.vms import is_last_known
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.style.translate import counted, tr
@@ -62,7 +63,7 @@ class PartKind(NamedTuple):
 
 PROCESSORS = PartKind("processors", "cpu", "Change...", "vm.settings#processor")
 MEMORY = PartKind("memory", "gauge", "Dynamic Memory...", "vm.memory")
-DISKS = PartKind("disks", "hard-disk", "Add disk...", "vm.add-disk")
+DISKS = PartKind("disks", Kind.DISK.icon, "Add disk...", "vm.add-disk")
 NETWORK = PartKind("network", "network", "Change...", "vm.settings#adapters")
 CHECKPOINTS = PartKind("checkpoints", "history", "Snapshot...", "vm.snapshot")
 FAILOVER = PartKind("failover", "lifebuoy", "Change...", "vm.settings#failover")
