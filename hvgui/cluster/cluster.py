@@ -154,6 +154,7 @@ class Cluster:
         "load_changes",
         "memory_changes",
         "doubt_changes",
+        "parent_changes",
         "remembered",
         "replayed_generation",
         "size_changes",
@@ -261,6 +262,8 @@ class Cluster:
         """The processors or the memory settings of a VM, or that one was added."""
         self.disk_changes = first
         """The disks of a VM, other than by `put_alike`."""
+        self.parent_changes = first
+        """The paths in `vms_by_parent_path`, a detached disk, or the files of a VM on which others may build."""
         self.access_changes = first
         """How a node reaches a LUN or a volume, or how fast."""
         self._changed: dict[tuple[type, object], Record] = {}
@@ -364,6 +367,7 @@ class Cluster:
                 key = record.key
             if isinstance(record, DetachedDisk):
                 self._on_storage.count_detached(self.detached_disks.get(record.key), record)
+                self.parent_changes += 1
             elif isinstance(record, Node):
                 self.last_node_id = max(self.last_node_id, record.id)
                 self._crowd_on.setdefault(record.id, 0)
@@ -393,6 +397,7 @@ class Cluster:
         self.unclustered_vms.pop(vm, None)
         self._count_surplus(record, -1)
         self._on_storage.count_vm(record, None)
+        self._count_parents(record, None)
         self._copies.count(record, None)
         self._count_macs(record, -1)
         self._changed.pop((VirtualMachine, vm), None)
@@ -427,6 +432,7 @@ class Cluster:
     def remove_detached_disk(self, key: DiskKey) -> None:
         """Remove a disk from the detached ones, because it was attached to a VM or deleted."""
         self._on_storage.count_detached(self.detached_disks.pop(key), None)
+        self.parent_changes += 1
         self._changed.pop((DetachedDisk, key), None)
         self._removed_disks.append(key)
 
@@ -492,6 +498,7 @@ class Cluster:
             self.last_vm_id = max(self.last_vm_id, vm.id)
         if before is None or before.disks is not vm.disks or before.snapshots is not vm.snapshots:
             self._on_storage.count_vm(before, vm)
+            self._count_parents(before, vm)
             self.disk_changes += 1
         if self._vms_by_host_name and (before is None or before.name != vm.name or before.reported is not vm.reported):
             self._vms_by_host_name = {}
@@ -524,6 +531,11 @@ class Cluster:
             self._count_vm(before, -1)
         self.vms[vm.id] = vm
         self._count_vm(vm, +1)
+
+    def _count_parents(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+        has_other_paths = self._on_storage.count_parents(before, after)
+        if has_other_paths or self._on_storage.has_parent_file(before) or self._on_storage.has_parent_file(after):
+            self.parent_changes += 1
 
     def _count_macs(self, vm: VirtualMachine | None, sign: int) -> None:
         if self._macs_are_shared:
@@ -872,6 +884,11 @@ class Cluster:
         """Return the VMs with disks directly on a LUN, pass-through disks included, but not on a volume of it."""
         return self._on_storage.vms_on_lun(lun)
 
+    @property
+    def vms_by_parent_path(self) -> Mapping[str, Iterable[VmId]]:
+        """Return the VMs that build directly on a file that isn't theirs, by its path in lowercase."""
+        return self._on_storage.children
+
     def lun_used_bytes(self, lun: LunId) -> int:
         """Return the space used on a LUN without a Cluster Shared Volume. Memory files count as far as they fit."""
         disk_bytes = self._on_storage.lun_used_bytes(lun)
@@ -971,11 +988,15 @@ def _memory_of_nodes(cluster: Cluster) -> list[tuple[NodeId, int, int]]:
 class StorageIndex:
     """Which VMs have disks on each volume and LUN, and how much of each LUN is used. Each changed record updates it."""
 
-    __slots__ = ("_used", "_vms", "deleted_snapshots", "with_snapshots")
+    __slots__ = ("_detached_parents", "_used", "_vms", "children", "deleted_snapshots", "with_snapshots")
 
     def __init__(self) -> None:
         self._vms: dict[_StoragePlaceKey, dict[VmId, None]] = {}
         self._used: dict[LunId, int] = {}
+        self.children: dict[str, dict[VmId, None]] = {}
+        """The VMs that build on a file that isn't theirs, by its path in lowercase."""
+        self._detached_parents: frozenset[str] = frozenset()
+        """The paths on which a detached disk builds, or once did."""
         self.with_snapshots = 0
         """How many VMs have snapshots."""
         self.deleted_snapshots = 0
@@ -985,6 +1006,8 @@ class StorageIndex:
         copy = StorageIndex.__new__(StorageIndex)
         copy._vms = {place: vms.copy() for place, vms in self._vms.items()}
         copy._used = self._used.copy()
+        copy.children = {path: vms.copy() for path, vms in self.children.items()}
+        copy._detached_parents = self._detached_parents
         copy.with_snapshots = self.with_snapshots
         copy.deleted_snapshots = self.deleted_snapshots
         return copy
@@ -1004,6 +1027,30 @@ class StorageIndex:
             for place in _storage_places(after.disks):
                 self._vms.setdefault(place, {})[after.id] = None
 
+    def count_parents(self, before: VirtualMachine | None, after: VirtualMachine | None) -> bool:
+        """Update `children` for a changed VM. Return whether it has gained or lost a path."""
+        old_paths = _outside_parents(before)
+        new_paths = _outside_parents(after)
+        has_other_paths = False
+        if before is not None:
+            for path in old_paths - new_paths:
+                del self.children[path][before.id]
+                if not self.children[path]:
+                    del self.children[path]
+                    has_other_paths = True
+        if after is not None:
+            for path in sorted(new_paths - old_paths):
+                has_other_paths = has_other_paths or path not in self.children
+                self.children.setdefault(path, {})[after.id] = None
+        return has_other_paths
+
+    def has_parent_file(self, vm: VirtualMachine | None) -> bool:
+        """Return whether another VM or a detached disk may build on one of a VM's files."""
+        if vm is None or not (self.children or self._detached_parents):
+            return False
+        paths = (file.path.lower() for file in (*vm.disks, *vm.checkpoint_disks))
+        return any(path in self.children or path in self._detached_parents for path in paths)
+
     def _count_snapshots(self, vm: VirtualMachine, sign: int) -> None:
         """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
         if not vm.snapshots:
@@ -1021,6 +1068,8 @@ class StorageIndex:
         for record, sign in ((before, -1), (after, +1)):
             if record is not None:
                 self._count((record.disk,), sign)
+        if after is not None and after.disk.parent:
+            self._detached_parents |= {after.disk.parent.lower()}
 
     def vms_on_volume(self, volume: VolumeId) -> tuple[VmId, ...]:
         """Return the VMs with disks on a volume, by ID."""
@@ -1038,6 +1087,17 @@ class StorageIndex:
         for disk in disks:
             if disk.lun is not None and disk.volume is None and disk.kind is not DiskKind.PHYSICAL:
                 self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * disk.file_bytes
+
+
+def _outside_parents(vm: VirtualMachine | None) -> set[str]:
+    """Return the lowercase paths of the files that a VM's own files build on."""
+    if vm is None:
+        return set()
+    files = (*vm.disks, *vm.checkpoint_disks) if vm.snapshots else vm.disks
+    parents = {file.parent.lower() for file in files if file.parent}
+    if parents and vm.snapshots:
+        parents -= {file.path.lower() for file in vm.checkpoint_disks}
+    return parents
 
 
 def _uses_same_storage(before: VirtualMachine, after: VirtualMachine) -> bool:

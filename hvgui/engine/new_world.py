@@ -13,6 +13,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Operations, Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import vms_without_network
+from hvgui.cluster.rules.storage.base_images import vms_holding_images
 from hvgui.cluster.rules.storage.storage_access import attached_again
 from hvgui.cluster.rules.versions import compatible_features, sees_common_processors
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -142,6 +143,7 @@ def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     needed.update(procedure.vm for procedure in world.procedures.values())
     needed.update(recovery.task.vm for recovery in world.recoveries.values())
     needed.update(world.waiting_for_disk, world.pending.changed_vms, world.preempted, world.preempted.values())
+    needed.update(vms_holding_images(world.cluster))
     for _, volume in world.redirected:
         needed.update(world.cluster.vms_on_volume(volume))
     _ = world.memory.average  # A postponed value is calculated once here, instead of in each of many copies.

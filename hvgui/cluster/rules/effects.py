@@ -16,6 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_virtual_disk, reserves_memory_file
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 
 
@@ -99,9 +100,10 @@ class Effect(msgspec.Struct, frozen=True, gc=False):
     is_merge: bool = False
     """Whether the files that are rewritten are those of deleted checkpoints."""
 
-    def uses_volume(self, volume: VolumeId) -> bool:
-        """Return whether the effect names a volume, or has a VM with a disk there."""
-        return volume in self.volumes or any(disk.volume == volume for vm in self.vms for disk in vm.disks)
+    def uses_volume(self, volume: VolumeId, cluster: Cluster) -> bool:
+        """Return whether the effect names a volume, or has a VM with a disk or a base image there."""
+        files = (file for vm in self.vms for file in disks_and_images(cluster, vm))
+        return volume in self.volumes or any(file.volume == volume for file in files)
 
 
 def starting(vm: VirtualMachine, node: NodeId) -> Effect:

@@ -83,5 +83,10 @@ def empty_disks_take_traffic(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 12)
 
 
+def forgets_base_images(cluster: Cluster) -> bool:
+    """Return whether a VM runs and moves without the images that its disks build on, as it did up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

@@ -21,6 +21,7 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.storage.base_images import vms_needing_lun
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.balancing.reachability import Reach
 from hvgui.engine.balancing.restart_needs import RestartNeeds
@@ -133,7 +134,7 @@ def population(
     """
     nodes = cluster.up_nodes
     row_of = {node.id: row for row, node in enumerate(nodes)}
-    on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
+    on_luns = {vm for lun in cluster.luns for vm in vms_needing_lun(cluster, lun)}
     movable, fixed_vms = _movable_and_fixed_vms(cluster, row_of, absent, on_luns)
     vm_ids = tuple([vm.id for vm in movable])
     reach = Reach(cluster, nodes, emptied)

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.live_migration import has_multichannel
 from hvgui.cluster.rules.network.switches import NetworkOutages, lacking_switches, loses_networks, lost_networks
 from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.versions import binding_features, release_of, version_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
@@ -63,7 +64,7 @@ class Reach:
     def class_of(self, vm: VirtualMachine) -> int:
         """Return the index of the VM's class. A class is evaluated when its first VM is seen."""
         # A requirement that makes no difference in this cluster gets a neutral value, so that there are few classes.
-        homes = _homes(vm)
+        homes = _homes(self._cluster, vm)
         features = binding_features(self._cluster, vm)
         vendor = vm.booted_vendor or self._cluster.nodes[vm.owner].processor.vendor
         wanted = self._balancing_targets(vm) if vm.preferred_owners or self._has_sites else None
@@ -263,12 +264,12 @@ class Reach:
         return rate
 
 
-def _homes(vm: VirtualMachine) -> tuple[_Home, ...]:
+def _homes(cluster: Cluster, vm: VirtualMachine) -> tuple[_Home, ...]:
     """Return where a VM's files and disc are: on nodes' own disks, on volumes, or on LUNs."""
     homes: dict[_Home, None] = {}
     if vm.dvd is not None and vm.dvd.node is not None:
         homes[("local", vm.dvd.node)] = None
-    for disk in vm.disks:
+    for disk in disks_and_images(cluster, vm):
         if disk.local_node is not None:
             homes[("local", disk.local_node)] = None
         if disk.volume is not None:

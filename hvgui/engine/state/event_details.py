@@ -20,6 +20,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.cluster.rules.knowledge.gaps import doubts
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.rules.storage.pool_health import health
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room
@@ -108,13 +109,13 @@ def about_disks(cluster: Cluster, disks: Sequence[VirtualDisk], *, with_sans: bo
 
 def about_lost_disks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> EventDetails:
     """Return the details of an event about the disks of a VM that a node can't access."""
-    lost = [disk for disk in vm.disks if not disk_access(cluster, node, disk).is_there]
+    lost = [disk for disk in disks_and_images(cluster, vm) if not disk_access(cluster, node, disk).is_there]
     return about_disks(cluster, lost, with_sans=True) if lost else NO_DETAILS
 
 
 def about_paused_vm(cluster: Cluster, vm: VirtualMachine, least_free_bytes: int) -> EventDetails:
     """Return the details of an event about a VM whose disks are lost, or have too little room."""
-    volumes = {disk.volume for disk in vm.disks}
+    volumes = {disk.volume for disk in disks_and_images(cluster, vm)}
     if len(volumes) == 1 and (volume := volumes.pop()) is not None:
         lun = cluster.volumes[volume].lun
         return _about_volume(volume, lun, cluster.luns[lun].san)

@@ -12,7 +12,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.records.snapshots import files
-from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, base_disk, hot_bytes
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk, base_disk, hot_bytes
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage.node_drives import drive_of
 from hvgui.cluster.rules.storage.storage_access import others_with
@@ -23,7 +23,7 @@ from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.volume_space import book, book_on_drive, warn_if_low, warn_if_volume_low, with_assumed_room
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
-from hvgui.requests.migration.storage_migration import Relocation, local_files_after
+from hvgui.requests.migration.storage_migration import Relocation, local_files_after, protection_after
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -180,7 +180,7 @@ def reserve_relocation(world: World, going: Relocation, sign: int = 1) -> None:
 
 
 def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMachine:
-    """Return the VM with its files in the new location. The old ones are deleted."""
+    """Return the VM with its files in the new location. The old ones are deleted, except for base images."""
     new_files = dict(going.files)
     old_files = {
         disk.key: disk for disk in (*vm.disks, *(other for snapshot in vm.snapshots for other in snapshot.disks))
@@ -192,6 +192,8 @@ def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMac
     first = next((disk for snapshot in vm.snapshots for disk in snapshot.disks), None)
     if first is not None:
         occupy_beside(world, first, -going.memory_bytes)
+    for image in going.image_copies(vm):
+        world.cluster.put(DetachedDisk(image))
 
     def moved(disk: VirtualDisk) -> VirtualDisk:
         new = new_files[disk.key]
@@ -203,7 +205,9 @@ def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMac
         replace(snapshot, disks=tuple(moved(disk) for disk in snapshot.disks)) for snapshot in vm.snapshots
     )
     disks = tuple(moved(disk) for disk in vm.disks)
-    return replace(vm, disks=disks, snapshots=snapshots, local_files=local_files_after(vm, going))
+    local_files = local_files_after(vm, going)
+    protection = protection_after(vm, going)
+    return replace(vm, disks=disks, snapshots=snapshots, local_files=local_files, protection=protection)
 
 
 def update_lun_owners(world: World, before: VirtualMachine, vm: VirtualMachine) -> None:

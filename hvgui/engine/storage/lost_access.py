@@ -1,6 +1,6 @@
 """Pauses VMs that lose access to their disks, detaches lost shared disks, and resumes when access is restored.
 
-- A running VM whose disk becomes inaccessible (its SAN, LUN, path or volume is gone) is paused-critical at once. If the
+- A running VM whose disk or base image is lost (with its SAN, LUN, path or volume) is paused-critical at once. If the
   disk is back within 60 seconds, the VM continues unharmed. Otherwise its guest gives up the disk, and the VM fails.
   From 2016 on, it waits for 30 minutes or as long as it is set to; if it's set not to pause, it fails after a minute.
 - The same goes for a disk that it shares with other VMs. From 2016 on, that disk is detached, and the VM keeps running.
@@ -27,6 +27,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.legacy_engine_rules import jobs_have_short_routes
+from hvgui.cluster.rules.storage.base_images import disks_and_images, vms_needing_volume
 from hvgui.cluster.rules.storage.storage_access import is_open_to_all, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
@@ -109,7 +110,8 @@ def _time_outages(world: World, luns: Iterable[LunId]) -> None:
         elif world.now_ns - since.pop(lun.id, world.now_ns) >= nanoseconds(MANUAL_START_SECONDS):
             late.add(lun.id)
     volumes = [volume.id for volume in cluster.volumes.values() if volume.lun in late and not volume.share]
-    if vms := sorted({vm for volume in volumes for vm in cluster.vms_on_volume(volume) if vm in world.failed_vms}):
+    users = {vm for volume in volumes for vm in vms_needing_volume(cluster, volume)}
+    if vms := sorted(vm for vm in users if vm in world.failed_vms):
         text = f"On a real cluster, you may have to start {vm_names(cluster, vms)} by hand, because the storage was"
         world.log_event(
             "manual-start",
@@ -130,7 +132,7 @@ def _possibly_affected(world: World, vms: list[VmId]) -> Iterator[VmId]:
         if vm.state is not running or vm.task is not None or vm.owner not in working or vm.id in world.waiting_for_disk:
             yield vm.id
             continue
-        for disk in vm.disks:
+        for disk in disks_and_images(cluster, vm):
             if disk.shared or disk.volume not in sound:
                 yield vm.id
                 break
@@ -183,7 +185,7 @@ def _surely_keeps_running(world: World, vm: VirtualMachine) -> bool:
     cluster = world.cluster
     if vm.state is not VmState.RUNNING or vm.task is not None or vm.lacks_room or vm.id in world.waiting_for_disk:
         return False
-    for disk in vm.disks:
+    for disk in disks_and_images(cluster, vm):
         if disk.shared or disk.volume is None or not _is_healthy(cluster, cluster.volumes.get(disk.volume)):
             return False
     return cluster.nodes[vm.owner].is_up

@@ -246,6 +246,8 @@ class ExportedVm(msgspec.Struct, frozen=True, omit_defaults=True):
     configuration_only: bool = False
     held_networks: tuple[tuple[str, ...], ...] = ()
     """Like `networks`, for the adapters of each snapshot."""
+    images: tuple[VirtualDisk, ...] = ()
+    """The base images that were exported with the VM's disks."""
 
 
 def file_key(disk: VirtualDisk) -> str:
@@ -254,11 +256,16 @@ def file_key(disk: VirtualDisk) -> str:
 
 
 def exported_vm(
-    cluster: Cluster, vm: VirtualMachine, places: dict[str, str], *, configuration_only: bool
+    cluster: Cluster,
+    vm: VirtualMachine,
+    places: dict[str, str],
+    *,
+    configuration_only: bool,
+    images: tuple[VirtualDisk, ...] = (),
 ) -> ExportedVm:
     """Return a VM's record as it is written to the file. `places` is indexed by `file_key`."""
     snapshot_disks = vm.checkpoint_disks
-    files = {file_key(disk): _exported_file(cluster, disk, places) for disk in (*snapshot_disks, *vm.disks)}
+    files = {file_key(disk): _exported_file(cluster, disk, places) for disk in (*snapshot_disks, *vm.disks, *images)}
     names = cluster.node_names
     networks = cluster.networks
     possible_owners = None
@@ -278,6 +285,7 @@ def exported_vm(
             _network_names(cluster, () if snapshot.held is None else snapshot.held.adapters)
             for snapshot in vm.snapshots
         ),
+        images=_unbound_disks(images),
     )
 
 

@@ -21,6 +21,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.versions import version_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import is_device_name
@@ -108,10 +109,12 @@ def plan_export(
     vm = replace(vm, version=version_of(cluster, vm))
     if vm.state.holds_memory:
         vm = replace(vm, state=VmState.OFF, assigned_bytes=0, saved_bytes=0, seen_features=(), booted_vendor="")
+    images = () if configuration_only else _exported_images(cluster, vm)
     if dynamic_disks:
+        images = _emptied(images, vm.guid)
         snapshots = tuple(replace(snapshot, disks=_emptied(snapshot.disks, vm.guid)) for snapshot in vm.snapshots)
         vm = replace(vm, disks=_emptied(vm.disks, vm.guid), snapshots=snapshots)
-    disks = () if configuration_only else _disks(vm)
+    disks = () if configuration_only else _disks(vm, images)
     places = {file_key(planned.disk): planned.place for planned in disks}
     disk_bytes = sum(_apparent_bytes(planned.disk) for planned in disks)
     memory_bytes = vm.saved_bytes + sum(snapshot.memory_bytes for snapshot in vm.snapshots)
@@ -123,13 +126,26 @@ def plan_export(
             places=places,
             networks={int(network.id): network.name for network in cluster.networks.values()},
             merges=any(snapshot.is_deleted for snapshot in vm.snapshots),
-            record=encode_exported_vm(exported_vm(cluster, vm, places, configuration_only=configuration_only)),
+            record=encode_exported_vm(
+                exported_vm(cluster, vm, places, configuration_only=configuration_only, images=images)
+            ),
         ),
         configuration_only=configuration_only,
         shown_bytes=disk_bytes + (0 if configuration_only else memory_bytes),
         written_bytes=sum(_written_bytes(planned.disk) for planned in disks)
         + _CONFIGURATION_BYTES * (1 + len(vm.snapshots)),
     )
+
+
+def _exported_images(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+    """Return a VM's base images, which Hyper-V exports too. Each gets its child's size, which can be larger."""
+    child_sizes = {disk.parent.lower(): disk.size_bytes for disk in (*vm.checkpoint_disks, *vm.disks)}
+    images = []
+    for image in all_images_of(cluster, vm):
+        size_bytes = child_sizes.get(image.path.lower(), image.size_bytes)
+        child_sizes[image.parent.lower()] = size_bytes
+        images.append(replace(image, size_bytes=size_bytes))
+    return tuple(images)
 
 
 def _emptied(disks: tuple[VirtualDisk, ...], guid: str) -> tuple[VirtualDisk, ...]:
@@ -158,10 +174,10 @@ def _written_bytes(disk: VirtualDisk) -> int:
     return used_blocks(disk) * 2 * PIECE_BYTES + 2 * PIECE_BYTES + 4 * (disk.size_bytes // BLOCK_BYTES)
 
 
-def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
-    """Return all disk files of the VM, parents first."""
+def _disks(vm: VirtualMachine, images: tuple[VirtualDisk, ...]) -> tuple[PlannedDisk, ...]:
+    """Return all disk files of the VM and its base images, parents first."""
     snapshot_disks = vm.checkpoint_disks
-    disks = {file_key(disk): disk for disk in (*snapshot_disks, *vm.disks)}
+    disks = {file_key(disk): disk for disk in (*snapshot_disks, *vm.disks, *images)}
     places: dict[str, str] = {}
     for key, disk in disks.items():
         if disk.kind is DiskKind.PHYSICAL:
@@ -178,7 +194,7 @@ def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
 
 
 def _parent_place(disk: VirtualDisk, places: dict[str, str]) -> str:
-    """Return the parent's location, or an empty text if it isn't a file of this VM (the disk is then standalone)."""
+    """Return the parent's location, or an empty text if the lab doesn't have it (the disk is then standalone)."""
     if disk.kind is DiskKind.DIFFERENCING:
         return places.get(disk.parent.lower(), "")
     return ""

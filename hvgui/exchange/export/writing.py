@@ -164,7 +164,7 @@ def _write_disk_file(
 ) -> None:
     kind = _KINDS[planned.disk.kind]
     if kind is VhdType.DIFFERENCING and parent is None:
-        kind = VhdType.DYNAMIC  # its parent isn't one of this VM's files, so it is written as a standalone disk
+        kind = VhdType.DYNAMIC  # the lab doesn't have its parent, so it is written as a standalone disk
     identity = disk_id(disk_mark(planned.disk, plan.vm.guid), None if parent is None else parent.unique_id)
     with new_file(path) as file:
         sparse_files.make_sparse(file)

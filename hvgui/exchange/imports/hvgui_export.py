@@ -73,6 +73,7 @@ def read_exported_vm(file: Path, root: Element, folder: Path, text: str, *, brin
     else:
         disks = _DiskFileChecker(exported, vm, folder, notes).check()
         vm = _without_missing_memory(exported, vm, file, folder, notes)
+        vm = _merged_with_images(exported, vm, notes)
     possible_owners = None
     if exported.possible_owners is not None:
         possible_owners = tuple(map(_short_name, exported.possible_owners[:64]))
@@ -155,6 +156,7 @@ class _DiskFileChecker:
         self._reader = DiskReader(folder)
         snapshot_disks = vm.checkpoint_disks
         self._disks = {file_key(disk): disk for disk in (*snapshot_disks, *vm.disks)}
+        self._disks_and_images = {file_key(image): image for image in exported.images} | self._disks
 
     def check(self) -> tuple[FoundDisk, ...]:
         """Return the current state of each disk file."""
@@ -174,7 +176,7 @@ class _DiskFileChecker:
             path = self._folder.located(exported_file.place)
             if path is not None:
                 real = self._reader.look_at(path)
-                _check_same_file(subject, disk, self._disks, real, self._vm, self._notes)
+                _check_same_file(subject, disk, self._disks_and_images, real, self._vm, self._notes)
                 parents = tuple(parent.name for parent in real.parents)
                 return FoundDisk(key, name, str(path), real.kind, real.size_bytes, real.file_bytes, parents, home)
         except OutsideFolderError as error:
@@ -218,6 +220,29 @@ def _expected_id(disk: VirtualDisk, disks: dict[str, VirtualDisk], guid: str) ->
     for link in reversed(chain):
         identity = disk_id(disk_mark(link, guid), identity)
     return str(identity)
+
+
+def _merged_with_images(exported: ExportedVm, vm: VirtualMachine, notes: ImportNotes) -> VirtualMachine:
+    """Count each base image in the disk that builds on it. Hyper-V gives every imported VM a copy of its own."""
+    images = {file_key(image): image for image in exported.images}
+    if exported.configuration_only or not images:
+        return vm
+
+    def merged(disk: VirtualDisk) -> VirtualDisk:
+        unvisited = dict(images)
+        file_bytes = disk.file_bytes
+        parent = disk.parent
+        while image := unvisited.pop(parent.lower(), None):
+            file_bytes += max(0, image.file_bytes)
+            parent = image.parent
+        if len(unvisited) == len(images):
+            return disk
+        notes.assume(f"{vm.name}: {disk.name} and its base image are imported as one dynamic disk.")
+        file_bytes = min(file_bytes, disk.size_bytes)
+        return replace(disk, kind=DiskKind.DYNAMIC, parent="", file_bytes=file_bytes, rewritten_bytes=0)
+
+    snapshots = tuple(replace(snapshot, disks=tuple(map(merged, snapshot.disks))) for snapshot in vm.snapshots)
+    return replace(vm, disks=tuple(map(merged, vm.disks)), snapshots=snapshots)
 
 
 def _without_missing_memory(

@@ -56,6 +56,7 @@ from hvgui.exchange.inventory.history.measurements import Measurements, Series
 from hvgui.exchange.inventory.history.past_migrations import past_migrations_of
 from hvgui.exchange.inventory.history.past_nights import past_nights_of
 from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.sections.base_images import InventoryImages
 from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_stuck_memory, with_vm_hardware
 from hvgui.exchange.inventory.sections.host_needs import with_host_resources
 from hvgui.exchange.inventory.sections.networks_and_switches import (
@@ -354,6 +355,8 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
     vms = list(with_vm_hardware(vms, vm_reader.listed, root))
     vms = InventoryProtection(root, nodes).added_to(vms, vm_reader.listed)
     vms = list(FileAnswers(root).add_to(vms, vm_reader.listed))
+    images = InventoryImages(storage)
+    vms = images.linked(vms, vm_reader.listed)
     sans, luns = storage.placed(root)
     listed_bytes = sum(vm.assigned_bytes for vm in vms) if nodes.is_standalone else None
     nodes_with_reserves = [
@@ -384,6 +387,7 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
         sans=sans,
         luns=luns,
         volumes=tuple(storage.volumes),
+        detached_disks=images.records,
         node_drives=node_drives_of(nodes, findings),
         networks=tuple(networks.records),
         links=tuple(networks.links),

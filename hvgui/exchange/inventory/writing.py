@@ -41,6 +41,7 @@ from hvgui.exchange.inventory.gaps_and_faults.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.gaps_and_faults.writing import gap_sections
 from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_table
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
+from hvgui.exchange.inventory.sections.base_images import images_table
 from hvgui.exchange.inventory.sections.checkpoint_files import kept_parents_table
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table
 from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
@@ -507,7 +508,7 @@ def _vm(record: ClusterRecord, cluster: Cluster, vm: VirtualMachine) -> dict[str
         **({"GuestIsDomainController": False} if vm.guest.is_no_controller else {}),
         **({"ReplicationMode": "Replica"} if vm.is_replica else {}),
         **_checkpoints(cluster, vm),
-        "HardDrives": [_vm_drive(vm, disk) for disk in vm.disks],
+        "HardDrives": [_vm_drive(cluster, vm, disk) for disk in vm.disks],
         **({"HasNoHardDrives": True} if _is_known_to_lack_disks(cluster, vm) else {}),
     }
 
@@ -617,9 +618,9 @@ def _demand_bytes(vm: VirtualMachine, demand: LoadCurve) -> int:
     return 0
 
 
-def _vm_drive(vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
+def _vm_drive(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
     parents = chain_table(vm, disk) | parent_table(vm, disk) | kept_parents_table(vm, disk, vm.current_snapshot)
-    return _drive(disk) | parents
+    return _drive(disk) | parents | images_table(cluster, vm, disk)
 
 
 def _drive(disk: VirtualDisk) -> dict[str, Value]:

@@ -1,4 +1,4 @@
-"""The Files tab of a volume or LUN: a row for each VM and each detached disk, the largest first."""
+"""The Files tab of a volume or LUN: a row for each VM, base image and detached disk, the largest first."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.storage.base_images import vms_on_image
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, VmSpace, place_size, vm_space
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -29,6 +30,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.table_model import Column, Number, TableKind, quiet
+from hvgui.requests.core.problems import vm_names
 
 
 def storage_place_at(cluster: Cluster, ref: Ref) -> StoragePlace:
@@ -64,6 +66,7 @@ class StoredFiles(NamedTuple):
     vm: VirtualMachine | None = None
     disks: tuple[VirtualDisk, ...] = ()
     place: StoragePlace | None = None
+    is_image: bool = False
 
 
 class StoredFileTable(RecordTable):
@@ -79,7 +82,11 @@ class StoredFileTable(RecordTable):
         place = storage_place_at(cluster, self.storage)
         if isinstance(record, DetachedDisk):
             space = VmSpace(VmId(-1), record.disk.file_bytes, 0, 0, 0)
-            return StoredFiles(record.disk.name, space, record.disk.path, disks=(record.disk,), place=place)
+            users = vms_on_image(cluster, record.disk)
+            files = record.disk.path
+            if users:
+                files = tr("Used by {vms}. {path}", vms=vm_names(cluster, users), path=files)
+            return StoredFiles(record.disk.name, space, files, disks=(record.disk,), place=place, is_image=bool(users))
         disks = tuple(disk for disk in record.disks if place.holds(cluster, disk))
         file_names = ", ".join(disk.name for disk in disks)
         name = self._cluster_view.vm_label(record)
@@ -95,13 +102,13 @@ def table_for(kind: TableKind, cluster_view: ClusterView, parent: QObject | None
 
 def _icon(view: ClusterView, row: StoredFiles) -> Drawing:
     if row.vm is None:
-        return Kind.FILE.icon, Rating.WARNING
+        return Kind.FILE.icon, Ink.MUTED if row.is_image else Rating.WARNING
     return look_of(view.cluster, vm_ref(row.vm.id)).drawing
 
 
 def _state(view: ClusterView, row: StoredFiles) -> str:
     if row.vm is None:
-        return tr("Detached disk")
+        return tr("Base image") if row.is_image else tr("Detached disk")
     return look_of(view.cluster, vm_ref(row.vm.id)).state
 
 

@@ -24,7 +24,9 @@ class OutageWatch:
         self._goal = goal
         self._is_standalone = cluster.is_standalone
         effects = tuple(request.effects(cluster))
-        used = (volume for volume in cluster.volumes.values() if any(one.uses_volume(volume.id) for one in effects))
+        used = (
+            volume for volume in cluster.volumes.values() if any(one.uses_volume(volume.id, cluster) for one in effects)
+        )
         self._volume_names = {volume.name for volume in used}
         self._found: list[tuple[SeenChange, FoundProblem]] = []
 

@@ -9,6 +9,7 @@ from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.values.ids import NodeId
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.proposal import StepProposal
@@ -40,7 +41,9 @@ def without_trouble_elsewhere(proposal: StepProposal, cluster: Cluster, confirme
         return proposal
     request = proposal.request
     problems = [problem for problem in forecast.problems if not _is_problem_elsewhere(problem, request, vm, cluster)]
-    troubles = [trouble for trouble in forecast.consequences.troubles if not _is_statement_elsewhere(trouble, vm)]
+    troubles = [
+        trouble for trouble in forecast.consequences.troubles if not _is_statement_elsewhere(trouble, vm, cluster)
+    ]
     if _has_taken_over_vms(vm.owner, confirmed_cluster, cluster):
         troubles = [trouble for trouble in troubles if not _is_only_crowding(trouble)]
     consequences = replace(forecast.consequences, statements=tuple(troubles))
@@ -75,13 +78,13 @@ def _is_gap_elsewhere(gap: FactGap, vm: VirtualMachine) -> bool:
     return bool(gap.nodes) and not may_concern_vm
 
 
-def _is_statement_elsewhere(statement: Statement, vm: VirtualMachine) -> bool:
+def _is_statement_elsewhere(statement: Statement, vm: VirtualMachine, cluster: Cluster) -> bool:
     if vm.id in statement.vms:
         return False
     if statement.aspect in _AFTER_NODE_FAILURE:
         return True
     if statement.volume is not None:
-        return all(disk.volume != statement.volume for disk in vm.disks)
+        return all(disk.volume != statement.volume for disk in disks_and_images(cluster, vm))
     if statement.node is not None:
         return statement.node != vm.owner
     return bool(statement.vms)

@@ -33,6 +33,7 @@ from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import vms_with_image_in
 from hvgui.cluster.rules.storage.file_users import comparable_path, other_users
 from hvgui.cluster.rules.storage.new_files import (
     lun_root,  # noqa: F401  a released name of this module
@@ -670,6 +671,7 @@ def available_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
         text = f"Can't use {lun.name} because it is the disk witness."
         return (Problem("witness", text, "Configure another quorum witness first."),)
     users = cluster.vms_on_lun(lun.id) or with_frozen_files(cluster, lun=lun.id)
+    users = users or tuple(sorted(vms_with_image_in(cluster, lun=lun.id)))
     if users:
         text = f"Can't use {lun.name} because it contains disks of {vm_names(cluster, users)}."
         return (Problem("in-use", text, "Remove these disks from their virtual machines first."),)

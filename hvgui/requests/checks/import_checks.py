@@ -10,7 +10,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.harm import NO_ROOM_MEANWHILE
@@ -27,6 +26,7 @@ from hvgui.requests.checks.assumptions import with_assumed_disk_size
 from hvgui.requests.checks.folder_checks import FOLDER_NOT_KNOWN, unknown_folder_warnings
 from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.host_rules import release_problems, size_problems
+from hvgui.requests.checks.image_checks import has_parent_of_unread_size
 from hvgui.requests.checks.incoming_vm import USUAL_DISK_FOLDER, IncomingVm, file_in_folder, folder_of
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.new_vm_checks import (
@@ -239,19 +239,11 @@ def unread_copy_warnings(cluster: Cluster, original: VirtualMachine) -> Iterator
     if source_of(cluster, RecordFact.DISK_LIST, original).is_guess:
         question = "how much space and time its copy takes"
         yield from unread_disks_warnings(cluster, (original,), question, cause="", code=FILES_NOT_READ)
-    elif cluster.gaps.is_recorded and _has_unread_parent(original):
+    elif cluster.gaps.is_recorded and has_parent_of_unread_size(cluster, original):
         text = f"{original.name} has a parent disk whose size wasn't read, so its copy takes more space and time."
         yield warning(FILES_NOT_READ, text, "Check that the volume also has room for the parent.")
     else:
         yield from unread_file_size_warnings(cluster, original, "its copy")
-
-
-def _has_unread_parent(vm: VirtualMachine) -> bool:
-    """Return whether the VM has a parent disk below its oldest checkpoint. An inventory doesn't read such files."""
-    lowest_disks = vm.disks
-    if vm.snapshots:
-        lowest_disks = vm.snapshots[0].disks
-    return any(disk.kind is DiskKind.DIFFERENCING and not disk.parent for disk in lowest_disks)
 
 
 def _unless_size_is_assumed(cluster: Cluster, incoming: IncomingVm, problem: Problem) -> Problem:

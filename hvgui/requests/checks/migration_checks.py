@@ -15,6 +15,7 @@ from hvgui.cluster.records.settings import SETS_HOSTS
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
@@ -24,9 +25,11 @@ from hvgui.cluster.rules.live_migration import (
     storage_migration_limit,
 )
 from hvgui.cluster.rules.network.switches import loses_networks, protected_inner_adapters
+from hvgui.cluster.rules.storage.base_images import images_of
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.storage.storage_access import (
     Access,
+    disk_access,
     is_open_to_all,
     is_out_of_service,
     is_working,
@@ -283,13 +286,28 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
 
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that the node can access every disk, the VM's other files, and the images in its DVD drives."""
+    """Check that the node can access every disk and base image, the VM's other files, and its ISO images."""
     problems = dvd_problems(cluster, vm, to) + local_file_problems(cluster, vm, to)
     for disk in vm.disks:
         volume = None if disk.volume is None or disk.local_node is not None else cluster.volumes[disk.volume]
         if volume is None or volume.going is not None or not is_open_to_all(cluster, volume):
             problems += _disk_problems(cluster, vm, disk, to)
+    for image in images_of(cluster, vm):
+        problems += _image_problems(cluster, vm, image, to)
     return tuple(dict.fromkeys(problems)) if problems else ()
+
+
+def _image_problems(cluster: Cluster, vm: VirtualMachine, image: VirtualDisk, to: NodeId) -> tuple[Problem, ...]:
+    if image.local_node is not None and any(file.use is FileUse.PARENT_DISK for file in vm.local_files):
+        return ()  # `local_file_problems` names it.
+    if image.volume is not None or image.lun is None or image.lun in own_luns(cluster, vm):
+        return _disk_problems(cluster, vm, image, to)
+    # A LUN only follows the VMs that have a disk on it.
+    if disk_access(cluster, to, image).is_there:
+        return ()
+    lun = cluster.luns[image.lun]
+    text = f"{node_name(cluster, to)} can't access {lun.name}, which contains the base image of {vm.name}."
+    return (Problem("no-path", text, f"Move the storage of {vm.name} to a Cluster Shared Volume first."),)
 
 
 def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: NodeId) -> tuple[Problem, ...]:

@@ -23,6 +23,7 @@ from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.numa import nodes_too_narrow_for
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.rules.storage.storage_access import Access, volume_access
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.ids import NetworkId, NodeId
@@ -176,7 +177,7 @@ def _warnings_of_migrations(
     cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]
 ) -> Iterator[Problem]:
     """Yield what Migrate's checks say of the possible live migrations, each kind for the first move that has it."""
-    used_volumes = {disk.volume for vm in vms for disk in vm.disks}
+    used_volumes = {disk.volume for vm in vms for disk in disks_and_images(cluster, vm)}
     redirected = frozenset(
         volume.id
         for volume in cluster.volumes.values()
@@ -186,7 +187,7 @@ def _warnings_of_migrations(
     examples: dict[object, VirtualMachine] = {}
     for vm in sorted(vms, key=lambda vm: -vm.vcpus):
         if _is_moved_live(cluster, vm):
-            volumes = redirected.intersection(disk.volume for disk in vm.disks)
+            volumes = redirected.intersection(disk.volume for disk in disks_and_images(cluster, vm))
             sans = frozenset(san.id for san in sans_of(cluster, vm))
             examples.setdefault((sans, volumes, vm.possible_owners), vm)
     told_codes = set(_TOLD_OTHERWISE)

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import MAX_POOL_NODES, DriveKey, DriveState, Health
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.storage.pool_health import (
     PoolOutage,
@@ -202,7 +203,8 @@ def offline_warnings(
     cause = offline_cause(cluster, luns[0], nodes, drives)
     text = f"{volume_names(cluster, luns)} will go offline because {cause.clause}."
     volumes = [volume.id for volume in cluster.volumes.values() if volume.lun in luns]
-    affected = {vm for volume in volumes for vm in cluster.vms_on_volume(volume) if cluster.vms[vm].state.holds_memory}
+    users = {vm for volume in volumes for vm in vms_needing_volume(cluster, volume)}
+    affected = {vm for vm in users if cluster.vms[vm].state.holds_memory}
     if affected:
         names = vm_names(cluster, sorted(affected))
         text += f" {names} will lose access to {plural(len(affected), 'its', 'their')} disks."

@@ -14,6 +14,7 @@ from hvgui.cluster.records.vms import ReadFault, VirtualMachine, reserves_memory
 from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
+from hvgui.cluster.rules.storage.base_images import vms_needing_lun, vms_needing_volume
 from hvgui.cluster.rules.storage.storage_access import (
     Access,
     disk_access,
@@ -209,16 +210,16 @@ def pauses_without_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def vms_on_san(cluster: Cluster, san: SanId) -> tuple[VmId, ...]:
-    """Return the VMs with disks on any LUN of a SAN, by ID."""
+    """Return the VMs with disks or images on any LUN of a SAN, by ID."""
     return tuple(sorted({vm for lun in cluster.luns.values() if lun.san == san for vm in vms_above(cluster, lun.id)}))
 
 
 def vms_above(cluster: Cluster, lun: LunId) -> tuple[VmId, ...]:
-    """Return the VMs with disks on a LUN, or on its Cluster Shared Volume, by ID."""
-    vms = set(cluster.vms_on_lun(lun))
+    """Return the VMs with disks or images on a LUN, or on its Cluster Shared Volume, by ID."""
+    vms = set(vms_needing_lun(cluster, lun))
     for volume in cluster.volumes.values():
         if volume.lun == lun:
-            vms.update(cluster.vms_on_volume(volume.id))
+            vms.update(vms_needing_volume(cluster, volume.id))
     return tuple(sorted(vms))
 
 

@@ -44,7 +44,7 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
             "The new location has space for the files",
             Handling.REFUSES,
             "Free space there, or select another location.",
-            codes=("no-room", "files-not-read", "volume-full", "volume-rising", FILLS_VOLUME),
+            codes=("no-room", "files-not-read", "volume-full", "volume-rising", "image-may-be-copied", FILLS_VOLUME),
         ),
         Condition(
             "S6",

@@ -23,6 +23,7 @@ from hvgui.cluster.records.quorum import (
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, voters, witness_lun
+from hvgui.cluster.rules.storage.base_images import vms_needing_lun
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.requests.bases import JoinedRequest, NodeRequest
@@ -402,7 +403,7 @@ def witness_disk_problems(cluster: Cluster, lun_id: LunId, nodes: Iterable[NodeI
         text = "A disk witness can't be in the pool of Storage Spaces Direct."
         yield Problem("witness-in-pool", text, "Use a file share witness or a cloud witness.")
         return
-    if lun.use not in (LunUse.AVAILABLE, LunUse.WITNESS) or cluster.vms_on_lun(lun_id):
+    if lun.use not in (LunUse.AVAILABLE, LunUse.WITNESS) or vms_needing_lun(cluster, lun_id):
         text = f"{lun_name(cluster, lun_id)} is already used as {label(lun.use)}."
         yield Problem("lun-in-use", text, "Select a LUN that isn't in use. Half a gigabyte is enough.")
     without_access = [node for node in nodes if not reaches_lun(cluster, node, lun)]

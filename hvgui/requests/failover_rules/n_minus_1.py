@@ -29,6 +29,7 @@ from hvgui.cluster.results.verdict import Answer, Reason, ReasonCode
 from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node
+from hvgui.cluster.rules.storage.base_images import images_of, vms_needing_lun, vms_needing_volume
 from hvgui.cluster.rules.storage.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.storage.storage_access import luns_lost_with, reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -483,6 +484,8 @@ class SpareCapacity:
                 mask &= self._hosts_reaching_disk(disk)
             else:
                 mask &= self._hosts_by_volume[disk.volume]
+        for image in images_of(cluster, vm):
+            mask &= 0 if image.volume is None else self._hosts_by_volume[image.volume]
         return mask
 
     @cached_property
@@ -549,12 +552,12 @@ def _after_tasks(cluster: Cluster) -> Cluster:
 
 
 def _stored_on(cluster: Cluster, luns: Collection[LunId]) -> list[VmId]:
-    """Return the running clustered VMs with disks on these LUNs."""
+    """Return the running clustered VMs with disks or base images on these LUNs."""
     if not luns:
         return []
-    vms = {vm for lun in luns for vm in cluster.vms_on_lun(lun)}
+    vms = {vm for lun in luns for vm in vms_needing_lun(cluster, lun)}
     vms.update(
-        vm for volume in cluster.volumes.values() if volume.lun in luns for vm in cluster.vms_on_volume(volume.id)
+        vm for volume in cluster.volumes.values() if volume.lun in luns for vm in vms_needing_volume(cluster, volume.id)
     )
     return [vm.id for vm in _running(cluster, sorted(vms))]
 

@@ -10,6 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import lacking_switches
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.vms.dynamic_memory import promised_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -82,7 +83,7 @@ def refusal_at_home(cluster: Cluster, vm: VirtualMachine, could_give_bytes: int)
     )
     if reason is not None:
         return reason
-    if not all(disk_access(cluster, node, disk).is_there for disk in vm.disks):
+    if not all(disk_access(cluster, node, disk).is_there for disk in disks_and_images(cluster, vm)):
         return NodeRefusal(RefusalCode.NO_DISKS)
     if dvd_problems(cluster, vm, node):
         return NodeRefusal(RefusalCode.LOCAL_FILE, "ISO image")

@@ -85,7 +85,9 @@ def logged_errors_of(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]
     if not errors:
         return
     objects: list[_Object] = [(vm.id, "", "") for vm in effect.vms]
-    objects += ((None, volume.name, "") for volume in cluster.volumes.values() if effect.uses_volume(volume.id))
+    objects += (
+        (None, volume.name, "") for volume in cluster.volumes.values() if effect.uses_volume(volume.id, cluster)
+    )
     objects += ((None, "", node.name) for node in _nodes(cluster, effect))
     for key in objects:
         for fault in errors.get(key, ()):
@@ -136,7 +138,7 @@ def _san_space(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
 
 def _share_rights(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     for volume in cluster.volumes.values():
-        if volume.share and effect.uses_volume(volume.id):
+        if volume.share and effect.uses_volume(volume.id, cluster):
             why = f"Only a try shows whether {_targets_text(cluster, effect)} may open files on {volume.share}."
             yield JobBlindSpot(("no-path",), SHARE_RIGHTS, why)
             return

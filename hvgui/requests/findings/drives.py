@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health, Resiliency
 from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair, unallocated_bytes
 from hvgui.cluster.rules.storage.pool_health import drive_name, drive_warning, health, offline_without
 from hvgui.cluster.rules.storage.thin_volumes import allocated_share, is_above_alert, is_full
@@ -94,7 +95,7 @@ def two_copies_findings(cluster: Cluster, _effect: Effect | None = None) -> Iter
     pool = cluster.pool
     if len(pool.nodes) < 3 or pool.spans_racks or cluster.pool_doubt:
         return
-    used = {volume.lun for volume in cluster.volumes.values() if cluster.vms_on_volume(volume.id)}
+    used = {volume.lun for volume in cluster.volumes.values() if vms_needing_volume(cluster, volume.id)}
     two_way = (volume for volume in pool.volumes if volume.resiliency is Resiliency.TWO_WAY)
     if luns := [volume.lun for volume in two_way if volume.lun in used and not volume.is_unprotected]:
         yield HealthFinding(

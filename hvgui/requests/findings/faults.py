@@ -227,7 +227,7 @@ def _concerns(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
         return False
     if rule.is_of_volume:
         volume = volume_of(cluster, fault)
-        return volume is not None and effect.uses_volume(volume.id)
+        return volume is not None and effect.uses_volume(volume.id, cluster)
     if name := rule.network_name(fault):
         named = (network for network in cluster.networks.values() if network.name == name)
         return any(uses_network(cluster, effect, network) for network in named)

@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.unmodeled_faults import SHARE_INSIDE, files_on_inner_shares
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 from hvgui.cluster.rules.storage.self_hosted_shares import node_with_share, server_of, shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
@@ -29,7 +30,7 @@ def share_findings(cluster: Cluster, effect: Effect | None = None) -> Iterator[H
 def _disk_findings(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[HealthFinding]:
     for node in (cluster.nodes[node] for node in nodes):
         shares = shares_on(cluster, (node.id,))
-        vms = sorted({vm for volume in shares for vm in cluster.vms_on_volume(volume.id)})
+        vms = sorted({vm for volume in shares for vm in vms_needing_volume(cluster, volume.id)})
         if not vms:
             continue
         yield HealthFinding(

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
@@ -21,7 +22,8 @@ from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.live_migration import storage_migration_limit
-from hvgui.cluster.rules.storage.file_users import disk_files, vms_by_attached_path
+from hvgui.cluster.rules.storage.base_images import all_images_of
+from hvgui.cluster.rules.storage.file_users import comparable_path, disk_files, vms_by_attached_path
 from hvgui.cluster.rules.storage.new_files import new_folder
 from hvgui.cluster.rules.storage.storage_access import disk_access, others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, writing_in
@@ -36,6 +38,7 @@ from hvgui.requests.checks.disk_plan import shared_file_name
 from hvgui.requests.checks.folder_checks import entered_folder_problems, unknown_folder_warnings
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
+from hvgui.requests.checks.image_checks import moved_image_warnings
 from hvgui.requests.checks.migration_checks import memory_problems, processor_problems, target_problems
 from hvgui.requests.checks.migration_networks import network_problems
 from hvgui.requests.checks.needed_files import needed_file_problems
@@ -65,7 +68,7 @@ class Relocation(msgspec.Struct, frozen=True):
     """A VM's files with their new locations."""
 
     files: tuple[tuple[DiskKey, VirtualDisk], ...]
-    """The new location of each file, by its current record."""
+    """The new location of each file, by its current record. The copies of base images come last."""
     memory_bytes: int = 0
     """The saved memory of snapshots, which is stored next to the files."""
 
@@ -84,6 +87,11 @@ class Relocation(msgspec.Struct, frozen=True):
                 sizes[file.volume] = sizes.get(file.volume, 0) + file.file_bytes + memory_bytes
             memory_bytes = 0
         return tuple(sizes.items())
+
+    def image_copies(self, vm: VirtualMachine) -> list[VirtualDisk]:
+        """Return the copies of a VM's base images. Their originals stay, because other disks may build on them."""
+        own_keys = {file.key for file in disk_files(vm)}
+        return [copy for key, copy in self.files if key not in own_keys]
 
 
 class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
@@ -128,6 +136,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         yield from needed_file_problems(cluster, vm, disk_files(vm), f"move the storage of {vm.name}")
         going = relocation(cluster, vm, self)
         yield from self._space_problems(cluster, going)
+        yield from moved_image_warnings(cluster, vm)
         yield from unknown_folder_warnings(cluster, (file for _, file in going.files))
         if name := shared_file_name(cluster, vm):
             text = f"{vm.name} has two files named {name}. The move may fail, because it has only one target folder."
@@ -195,15 +204,16 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         return Problem("same-place", text, "Select another location.")
 
     def _has_all_files(self, cluster: Cluster, vm: VirtualMachine) -> bool:
+        files = (*vm.disks, *all_images_of(cluster, vm))
         if self.folder:
             folder = new_folder(cluster, self.place(vm), vm.name, entered=self.folder)
-            return all(disk.path.lower().startswith(f"{folder.lower()}\\") for disk in vm.disks)
+            return all(file.path.lower().startswith(f"{folder.lower()}\\") for file in files)
         if self.is_shared and any(file.use is not FileUse.PARENT_DISK for file in vm.local_files):
             return False
         target = self.target_place(cluster)
         if target.drive:
-            return all(target.holds(cluster, disk) for disk in vm.disks)
-        return all((disk.volume, disk.lun) == (self.volume, self.lun) for disk in vm.disks)
+            return all(target.holds(cluster, file) for file in files)
+        return all((file.volume, file.lun) == (self.volume, self.lun) for file in files)
 
     def _reaches(self, cluster: Cluster, node: NodeId) -> bool:
         if self.lun is not None and cluster.luns[self.lun].use is LunUse.AVAILABLE:
@@ -352,7 +362,7 @@ def _host_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Ite
     yield from target_problems(cluster, vm, to)
     yield from assumed_switch_warnings(cluster, vm, to)
     yield from network_problems(cluster, vm, to, None)
-    parents = tuple(file for file in vm.local_files if file.use is FileUse.PARENT_DISK)
+    parents = _parents_left_behind(vm, {image.path.lower() for image in all_images_of(cluster, vm)})
     yield from local_file_problems(cluster, replace(vm, local_files=parents), to)
     if not vm.is_running:
         return
@@ -365,7 +375,7 @@ def _free_folder(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, loc
     """Return the VM's new folder. It's a numbered subfolder if a VM of the same name has its files there."""
     root = new_folder(cluster, request.place(vm), vm.name, beside=vm, entered=request.folder)
     taken = _paths_in_use(cluster, vm, request, local)
-    names = [disk.path.rpartition("\\")[2] for disk in disk_files(vm)]
+    names = [disk.path.rpartition("\\")[2] for disk in (*disk_files(vm), *all_images_of(cluster, vm))]
 
     def is_taken(path: str) -> bool:
         return any(f"{path}\\{name}".lower() in taken for name in names)
@@ -374,11 +384,11 @@ def _free_folder(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, loc
 
 
 def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Relocation:
-    """Return each of the VM's files, including those of snapshots, with its new location."""
+    """Return each of the VM's files, including those of snapshots and its base images, with its new location."""
     local = wish.local_node(vm)
     root = _free_folder(cluster, vm, wish, local)
     taken = _paths_in_use(cluster, vm, wish, local)
-    files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks)}
+    files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks, *all_images_of(cluster, vm))}
     paths: dict[str, str] = {}
     for disk in files.values():
         path = _unique_path(root, disk.path.rpartition("\\")[2] or disk.name, taken)
@@ -404,6 +414,7 @@ def lost_room_problems(cluster: Cluster, vm: VirtualMachine, going: Relocation) 
     files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks)}.values()
     # The originals are deleted in the same moment, so those that are already there need no more room.
     needed_bytes = sum(disk.file_bytes for disk in files if not target.holds(cluster, disk))
+    needed_bytes += sum(image.file_bytes for image in going.image_copies(vm))
     if target != memory_file_place(cluster, vm):
         needed_bytes += going.memory_bytes + memory_file_bytes(cluster.profile, vm)
     if target.is_booked:
@@ -415,14 +426,34 @@ def lost_room_problems(cluster: Cluster, vm: VirtualMachine, going: Relocation) 
 
 
 def local_files_after(vm: VirtualMachine, going: Relocation) -> tuple[LocalFile, ...]:
-    """Return what is on a node's own disk after a move. Folders go with the disks, and other parents stay."""
-    moved = {path for (_, path), _ in going.files}
-    parents = [file for file in vm.local_files if file.use is FileUse.PARENT_DISK and file.path.lower() not in moved]
+    """Return what is on a node's own disk after a move. Folders go with the disks, and unknown parents stay."""
+    parents = _parents_left_behind(vm, {path for (_, path), _ in going.files})
     _, first = going.files[0]
     if first.local_node is None:
-        return tuple(parents)
+        return parents
+    parents += tuple(LocalFile(FileUse.PARENT_DISK, image.path, first.local_node) for image in going.image_copies(vm))
     uses = (file.use for file in vm.local_files if file.use is not FileUse.PARENT_DISK)
     return (*(LocalFile(use, first.path.rpartition("\\")[0], first.local_node) for use in uses), *parents)
+
+
+def protection_after(vm: VirtualMachine, going: Relocation) -> VmProtection:
+    """Return what was read of a VM's chains, with the copies of its images in place of the originals."""
+    copies = {copy.key for copy in going.image_copies(vm)}
+    new_paths = {comparable_path(path): copy.path for (_, path), copy in going.files if copy.key in copies}
+    if not new_paths or not vm.protection.chains:
+        return vm.protection
+    chains = tuple(
+        replace(chain, parents=tuple(new_paths.get(comparable_path(path), path) for path in chain.parents))
+        for chain in vm.protection.chains
+    )
+    return replace(vm.protection, chains=chains)
+
+
+def _parents_left_behind(vm: VirtualMachine, moved_paths: Iterable[str]) -> tuple[LocalFile, ...]:
+    """Return the local parent disks that a move doesn't copy, because the lab has no record of them."""
+    moved = set(map(comparable_path, moved_paths))
+    parents = (file for file in vm.local_files if file.use is FileUse.PARENT_DISK)
+    return tuple(file for file in parents if comparable_path(file.path) not in moved)
 
 
 def _paths_in_use(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, local: NodeId | None) -> set[str]:

@@ -13,6 +13,7 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.measurements.usage_history import past_use_of
+from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.storage_access import has_failed, volume_access
 from hvgui.cluster.rules.storage.thin_volumes import room_bytes
 from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, places_of, vm_space
@@ -63,12 +64,17 @@ def _takes_files(cluster: Cluster, volume: Volume) -> bool:
 
 
 def stored_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
-    """Return the size of all files of a VM, wherever they are."""
-    return sum(stored_bytes_by_place(cluster, vm).values())
+    """Return the space that a VM needs in another place: for all its files, and for a copy of its base images."""
+    return sum(stored_bytes_by_place(cluster, vm).values()) + image_bytes(cluster, vm)
+
+
+def image_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
+    """Return the size of a VM's base images. A move copies them, and frees none of their space."""
+    return sum(image.file_bytes for image in all_images_of(cluster, vm))
 
 
 def stored_bytes_by_place(cluster: Cluster, vm: VirtualMachine) -> dict[StoragePlace, int]:
-    """Return the size of a VM's files in each of its places."""
+    """Return the size of a VM's own files in each of its places."""
     return {place: vm_space(cluster, vm, place).total_bytes for place in places_of(cluster, vm.disks)}
 
 

@@ -15,6 +15,7 @@ from hvgui.cluster.records.storage import Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.storage.base_images import vms_needing_lun, vms_needing_volume, vms_with_image_in
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, redirection_networks
 from hvgui.cluster.rules.versions import is_in_upgrade
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -22,6 +23,7 @@ from hvgui.cluster.values.units import GIB, TIB, format_bytes, one_line
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.disk_plan import available_problems, with_frozen_files
 from hvgui.requests.checks.host_rules import coordinator_problems
+from hvgui.requests.checks.image_checks import unread_image_warnings, vms_with_unread_images
 from hvgui.requests.checks.pool_checks import san_only_problems
 from hvgui.requests.checks.read_faults import retry_warning
 from hvgui.requests.checks.storage_checks import loss_warnings, save_room_warnings
@@ -206,9 +208,18 @@ class RemoveSharedVolume(VolumeRequest, frozen=True, tag="remove-csv"):
     def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
         users = cluster.vms_on_volume(volume.id) or with_frozen_files(cluster, volume=volume.id)
         if not users:
-            return ()
+            return _image_problems(cluster, volume)
         text = f"Can't remove {volume.name} because it contains disks of {vm_names(cluster, users)}."
         return (Problem("in-use", text, "Remove these disks from their virtual machines first."),)
+
+
+def _image_problems(cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
+    """Refuse to remove a volume with a base image, which VMs only find by its path."""
+    users = sorted(vms_with_image_in(cluster, volume=volume.id))
+    if not users:
+        return unread_image_warnings(cluster, volume.name, vms_with_unread_images(cluster))
+    text = f"Can't remove {volume.name} because it contains a base image of {vm_names(cluster, users)}."
+    return (Problem("in-use", text, "Move their storage, or remove the disks that build on the image."),)
 
 
 class MoveLun(LunRequest, frozen=True, tag="move-lun"):
@@ -244,7 +255,7 @@ class MoveLun(LunRequest, frozen=True, tag="move-lun"):
             if other.use is not LunUse.AVAILABLE or other.id == lun.id:
                 continue
             can_move = other.owner != self.to and other.moving_to is None
-            if can_move and reaches_lun(cluster, self.to, other) and not cluster.vms_on_lun(other.id):
+            if can_move and reaches_lun(cluster, self.to, other) and not vms_needing_lun(cluster, other.id):
                 luns.append(other)
         return luns
 
@@ -260,7 +271,7 @@ class MoveLun(LunRequest, frozen=True, tag="move-lun"):
 
 def _group_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
     """Check that the LUN can move by itself: it has no disks of VMs, and isn't being moved already."""
-    users = cluster.vms_on_lun(lun.id)
+    users = vms_needing_lun(cluster, lun.id)
     if users:
         text = f"Can't move {lun.name} separately because it contains disks of {vm_names(cluster, users)}."
         return (
@@ -341,8 +352,8 @@ def _name_problems(cluster: Cluster, name: str) -> tuple[Problem, ...]:
 
 
 def users_of(cluster: Cluster, volume: VolumeId) -> tuple[VmId, ...]:
-    """Return the VMs in memory with disks on the volume, by ID. They must be saved before it becomes unavailable."""
-    return tuple(vm for vm in cluster.vms_on_volume(volume) if cluster.vms[vm].state.holds_memory)
+    """Return the VMs in memory that need the volume, by ID. They must be saved before it becomes unavailable."""
+    return tuple(vm for vm in vms_needing_volume(cluster, volume) if cluster.vms[vm].state.holds_memory)
 
 
 class MoveCoordinator(VolumeRequest, frozen=True, tag="move-coordinator"):
@@ -427,7 +438,7 @@ class LeaveRequest(VolumeRequest, frozen=True):
     def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
         if volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
             return (Problem("volume-away", f"{volume.name} is already {label(volume.state)}."),)
-        busy = [vm for vm in cluster.vms_on_volume(volume.id) if cluster.vms[vm].task is not None]
+        busy = [vm for vm in vms_needing_volume(cluster, volume.id) if cluster.vms[vm].task is not None]
         if busy:
             text = (
                 f"Can't do this while operations on {vm_names(cluster, busy)} are in progress, because their disks "
@@ -439,10 +450,13 @@ class LeaveRequest(VolumeRequest, frozen=True):
             text = f"Can't save {vm_names(cluster, stuck)} in the current state."
             return (Problem("vms-stuck", text, "Turn off the virtual machine, or restore its storage first."),)
         users = users_of(cluster, volume.id)
+        others = sorted(set(vms_with_unread_images(cluster)).difference(users))
+        running = [vm for vm in others if cluster.vms[vm].state.holds_memory]
+        unread = unread_image_warnings(cluster, volume.name, running)
         if not users:
-            return ()
+            return unread
         text = f"{vm_names(cluster, users)} will be saved first, and stay saved until you start them again."
-        return (warning("vms-saved", text), *save_room_warnings(cluster, [cluster.vms[vm] for vm in users]))
+        return (warning("vms-saved", text), *save_room_warnings(cluster, [cluster.vms[vm] for vm in users]), *unread)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return stopping([cluster.vms[vm] for vm in users_of(cluster, self.volume)])
@@ -451,7 +465,7 @@ class LeaveRequest(VolumeRequest, frozen=True):
         # Any VM may have a disk there.
         facts: Facts = dict.fromkeys((Topic.VMS, Topic.VM_DISKS, Topic.VM_STATES), ("vms-saved",))
         yield Needs(facts, tuple(cluster.vms.values()), members(cluster))
-        stored = list(cluster.vms_stored_on(self.volume))
+        stored = [cluster.vms[vm] for vm in vms_needing_volume(cluster, self.volume)]
         yield Needs({Topic.VM_CONDITIONS: ("vms-stuck",)}, stored)
 
     def statements(self, cluster: Cluster) -> str:

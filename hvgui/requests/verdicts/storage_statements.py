@@ -11,6 +11,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, San, Volume, VolumeState
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 from hvgui.cluster.rules.storage.space_runway import is_only_short_by_writing
 from hvgui.cluster.rules.storage.storage_access import volume_state
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, rating_of_share
@@ -79,7 +80,7 @@ def volume_state_statement(cluster: Cluster, volume: Volume) -> Statement | None
     state = volume_state(cluster, volume)
     if state is VolumeState.DIRECT:
         return None
-    stored = cluster.vms_on_volume(volume.id)
+    stored = vms_needing_volume(cluster, volume.id)
     stopped = tuple(vm for vm in stored if cluster.vms[vm].state.holds_memory)
     rating = Rating.WARNING if state in _VOLUME_WORDS else Rating.BAD
     remedy = _RESTORE_STORAGE

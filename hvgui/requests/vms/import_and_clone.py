@@ -15,6 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of,
 from hvgui.cluster.rules.effects import Effect, VmSource, copying, creating, starting_new, writing_disks
 from hvgui.cluster.rules.knowledge.sources import imported_original
 from hvgui.cluster.rules.legacy_engine_rules import makes_up_paths
+from hvgui.cluster.rules.storage.base_images import parents_of
 from hvgui.cluster.rules.storage.new_files import at_known_root, new_folder, shared_place
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.versions import exports_running_vms
@@ -456,20 +457,7 @@ def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm) -> tup
 
 def disk_chains(cluster: Cluster, vm: VirtualMachine) -> list[list[VirtualDisk]]:
     """Return the files that a copy of each disk reads: the disk, its parent, and so on."""
-    disks_by_path = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
-    disks_by_path |= {path: detached.disk for (_, path), detached in cluster.detached_disks.items()}
-    return [[disk, *_parents_of(disk, disks_by_path)] for disk in vm.disks]
-
-
-def _parents_of(disk: VirtualDisk, disks_by_path: dict[str, VirtualDisk]) -> list[VirtualDisk]:
-    if disk.kind is not DiskKind.DIFFERENCING:
-        return []
-    parents: dict[str, VirtualDisk] = {}
-    path = disk.parent.lower()
-    while path in disks_by_path and path not in parents:
-        parents[path] = disks_by_path[path]
-        path = parents[path].parent.lower()
-    return list(parents.values())
+    return [[disk, *parents_of(cluster, vm, disk)] for disk in vm.disks]
 
 
 def _merged(chain: list[VirtualDisk]) -> VirtualDisk:

@@ -60,7 +60,7 @@ def uses(effect: Effect, thing: HealthObject) -> bool:
     if thing.kind == "vm" and effect.action not in OF_WHOLE_NODES:
         return any(vm.id == thing.id for vm in effect.vms)
     if thing.kind == "volume" and effect.action not in OF_WHOLE_NODES:
-        return effect.uses_volume(thing.id)
+        return effect.uses_volume(thing.id, cluster)
     return thing.kind != "network"  # Every job uses the cluster and its storage.
 
 

@@ -75,7 +75,7 @@ def _uses_what_failed(cluster: Cluster, fault: ReportedFault, effect: Effect) ->
         return effect.action is RequestAction.MOVE_TO and is_on_its_node(cluster, fault, effect)
     if fault.part_kind == IncidentPartKind.VOLUME.value:
         named = (volume for volume in cluster.volumes.values() if volume.name == fault.name)
-        return any(effect.uses_volume(volume.id) for volume in named)
+        return any(effect.uses_volume(volume.id, cluster) for volume in named)
     return fault.part_kind == IncidentPartKind.NETWORK.value and bool(fault.name)
 
 

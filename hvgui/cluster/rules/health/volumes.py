@@ -22,6 +22,7 @@ from hvgui.cluster.rules.health.check import (
 from hvgui.cluster.rules.health.logged_causes import (
     logged_error_rule,
 )
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 
 _CHECK_PATHS = "Check the cables, switches and adapters between {who} and the SAN, and its MPIO settings."
 _WORK_ON_FILES = (RequestAction.CHECKPOINT, RequestAction.REWRITE, RequestAction.COPY, RequestAction.WRITE)
@@ -33,7 +34,7 @@ def _meets_stalled_storage(cluster: Cluster, fault: ReportedFault, effect: Effec
     if effect.action not in _WORK_ON_FILES:
         return is_on_its_node(cluster, fault, effect)
     if volume := volume_of(cluster, fault):
-        return effect.uses_volume(volume.id)
+        return effect.uses_volume(volume.id, cluster)
     nodes = effect.nodes or [vm.owner for vm in effect.vms]
     return any(cluster.nodes[node].name == fault.name for node in nodes)
 
@@ -43,7 +44,7 @@ def leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
     volume = volume_of(cluster, fault)
     if volume is None or (connected := cluster.luns[volume.lun].paths) is None:
         return False
-    return sum(cluster.nodes[node].is_up for node in connected) <= 1 and bool(cluster.vms_on_volume(volume.id))
+    return sum(cluster.nodes[node].is_up for node in connected) <= 1 and bool(vms_needing_volume(cluster, volume.id))
 
 
 def _is_still_disconnected(cluster: Cluster, fault: ReportedFault) -> bool:

@@ -24,6 +24,7 @@ from hvgui.cluster.rules.knowledge.gap_topics import (
 from hvgui.cluster.rules.knowledge.gaps import DERIVED_TOPICS, derived_gaps, open_part, recorded_gaps
 from hvgui.cluster.rules.knowledge.legacy_records import TOPIC_OF_CHECK, gaps_of_checks
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab, origin_of
+from hvgui.cluster.rules.storage.base_images import disks_and_images
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 
@@ -193,7 +194,7 @@ def _parts_for(cluster: Cluster, entry: _IndexedGap, topic: Topic, record: objec
         return [replace(gap, vms=(record.id,))] if is_concerned else []
     if isinstance(record, Node) and about is GapScope.VMS and not entry.is_whole:
         return [replace(gap, vms=(vm,)) for vm in cluster.vms_on(record.id) if vm in entry.vms]
-    volumes = _volumes_of(record)
+    volumes = _volumes_of(cluster, record)
     if volumes is not None and (about is GapScope.VOLUMES or entry.volumes):
         concerned = (volume for volume in volumes if not entry.volumes or volume in entry.volumes)
         return [replace(gap, volumes=(volume,)) for volume in concerned]
@@ -204,14 +205,14 @@ def _parts_for(cluster: Cluster, entry: _IndexedGap, topic: Topic, record: objec
     return [gap]
 
 
-def _volumes_of(record: object) -> list[VolumeId] | None:
+def _volumes_of(cluster: Cluster, record: object) -> list[VolumeId] | None:
     """Return the volumes that an object is or uses. None: it's of another kind."""
     if isinstance(record, Volume):
         return [record.id]
     if isinstance(record, VirtualDisk):
         return [] if record.volume is None else [record.volume]
     if isinstance(record, VirtualMachine):
-        return [disk.volume for disk in record.disks if disk.volume is not None]
+        return [disk.volume for disk in disks_and_images(cluster, record) if disk.volume is not None]
     return None
 
 

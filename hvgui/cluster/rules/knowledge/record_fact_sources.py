@@ -8,6 +8,7 @@ from typing import Any
 from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
+from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import HeldSettings
 from hvgui.cluster.records.sources import NO_DISKS, Input, Source
 from hvgui.cluster.records.storage import DiskKind, NodeDrive, San, VirtualDisk, Volume
@@ -134,7 +135,8 @@ def _file_sizes(cluster: Cluster, record: VirtualMachine | VirtualDisk) -> Sourc
     files = [record] if isinstance(record, VirtualDisk) else files_of(record)
     for disk in files:
         # Only the file of a checkpoint starts empty, and a pass-through disk has none.
-        if not disk.file_bytes and not disk.parent and disk.kind is not DiskKind.PHYSICAL:
+        starts_empty = bool(disk.parent) and disk.path.lower().endswith(CHECKPOINT_FILES)
+        if not disk.file_bytes and not starts_empty and disk.kind is not DiskKind.PHYSICAL:
             return Source.ASSUMED
         # A fixed disk is as large as its size.
         if disk.kind is DiskKind.FIXED and disk_size_source(cluster, disk).is_guess:

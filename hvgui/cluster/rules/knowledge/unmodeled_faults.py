@@ -13,6 +13,7 @@ from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless, is_looked_for, still_applies
 from hvgui.cluster.rules.reported_faults import faults_of
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 from hvgui.cluster.rules.storage.self_hosted_shares import is_share_inside, node_with_share
 from hvgui.cluster.rules.vms.protection import MAX_CHAIN_LINKS, chain_links
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -69,7 +70,7 @@ def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
             paths[fault.vm] = fault.part
     for volume in cluster.volumes.values():
         if volume.share and is_share_inside(cluster, volume.share) and node_with_share(cluster, volume.share) is None:
-            paths.update(dict.fromkeys(cluster.vms_on_volume(volume.id), volume.share))
+            paths.update(dict.fromkeys(vms_needing_volume(cluster, volume.id), volume.share))
     for vm in [vm for vm in cluster.vms.values() if vm.dvd is not None]:
         for disc in vm.discs:
             if is_share_inside(cluster, disc.path):

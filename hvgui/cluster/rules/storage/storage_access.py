@@ -38,6 +38,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.connectivity import are_joined
+from hvgui.cluster.rules.storage.base_images import disks_and_images, vms_needing_volume
 from hvgui.cluster.rules.storage.self_hosted_shares import is_server_down, node_with_share, shares_on
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
@@ -156,7 +157,7 @@ def luns_lost_with(cluster: Cluster, nodes: Collection[NodeId]) -> list[LunId]:
         if volume.share or any(node not in nodes for node in _connected_to(cluster, volume)):
             continue
         is_online = next(_connected_to(cluster, volume), None) is not None
-        users = (cluster.vms[vm].owner for vm in cluster.vms_on_volume(volume.id))
+        users = (cluster.vms[vm].owner for vm in vms_needing_volume(cluster, volume.id))
         if is_online and any(user not in nodes for user in users):
             luns.append(volume.lun)
     return luns
@@ -265,8 +266,8 @@ def is_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def is_on_offline_volume(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM has a disk on a volume that is offline for all nodes."""
-    volumes = (cluster.volumes[disk.volume] for disk in vm.disks if disk.volume is not None)
+    """Return whether a VM has a disk or an image on a volume that is offline for all nodes."""
+    volumes = (cluster.volumes[disk.volume] for disk in disks_and_images(cluster, vm) if disk.volume is not None)
     return any(volume.state is VolumeState.OFFLINE for volume in volumes)
 
 
@@ -366,10 +367,11 @@ def shared_disk(cluster: Cluster, key: DiskKey) -> VirtualDisk | None:
 
 
 def needed_disks(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
-    """Return the disks without which a running VM is paused."""
-    if not cluster.profile.failures.isolates or not any(disk.shared for disk in vm.disks):
-        return vm.disks
-    return tuple(disk for disk in vm.disks if not disk.shared)
+    """Return the disks and base images without which a running VM is paused."""
+    files = disks_and_images(cluster, vm)
+    if not cluster.profile.failures.isolates or not any(disk.shared for disk in files):
+        return files
+    return tuple(disk for disk in files if not disk.shared)
 
 
 def attached_again(vm: VirtualMachine) -> VirtualMachine:

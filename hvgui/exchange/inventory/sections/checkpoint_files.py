@@ -34,15 +34,13 @@ def _is_base_null(entry: PsObject) -> bool:
     return entry.names_property("ParentSnapshotId") and entry.raw("ParentSnapshotId") in (None, "")
 
 
-class CheckpointFiles:
-    """What the entry of a VM says of the parents of its files. `vm` has the checkpoints that are listed."""
+class ParentFiles:
+    """What the entry of a VM says of the parents of its files and of its checkpoints' files."""
 
-    def __init__(self, vm: VirtualMachine, entry: PsObject) -> None:
-        self._vm = vm
+    def __init__(self, entry: PsObject) -> None:
+        self.by_child: dict[str, str] = {}
+        """The path of each parent, by that of its child in lower case."""
         self._is_base_null = _is_base_null(entry)
-        self._listed_paths = {path.lower() for path in files(vm.snapshots, vm.disks)}
-        self._are_all_listed = "" not in self._listed_paths and all(checkpoint.disks for checkpoint in vm.snapshots)
-        self._parents: dict[str, str] = {}
         self._file_bytes: dict[str, int] = {}
         for holder in (entry, *entry.quiet_objects("Checkpoints")):
             for drive in holder.quiet_objects("HardDrives"):
@@ -52,18 +50,42 @@ class CheckpointFiles:
         path = drive.text("Path", longest=LONGEST_PATH)
         parents = drive.names("ParentPaths", "ParentPath", longest=LONGEST_PATH)
         for child, parent in pairwise((path, *parents)):
-            self._parents[child.lower()] = parent
+            self.by_child[child.lower()] = parent
         if is_root and self._is_base_null:
-            self._parents.setdefault(path.lower(), guess_base_path(path))
+            self.by_child.setdefault(path.lower(), guess_base_path(path))
         for parent, size in zip(parents, as_list(drive.raw("ParentFileSizes")), strict=False):
             if isinstance(size, int) and 0 < size < _MAX_FILE_BYTES:
                 self._file_bytes[parent.lower()] = int(size)
+
+    def file_bytes(self, path: str) -> int:
+        """Return the size of a parent's file. 0: it wasn't read."""
+        return self._file_bytes.get(path.lower(), 0)
+
+    def paths_below(self, path: str) -> list[str]:
+        """Return the files that one builds on, the nearest first. A damaged chain ends before it repeats."""
+        below: dict[str, str] = {}
+        parent = self.by_child.get(path.lower()) if path else None
+        while parent and parent.lower() != path.lower() and parent.lower() not in below:
+            below[parent.lower()] = parent
+            parent = self.by_child.get(parent.lower())
+        return list(below.values())
+
+
+class CheckpointFiles:
+    """Finds deleted checkpoints by the parents of a VM's files. `vm` has the checkpoints that are listed."""
+
+    def __init__(self, vm: VirtualMachine, entry: PsObject) -> None:
+        self._vm = vm
+        self._is_base_null = _is_base_null(entry)
+        self._listed_paths = {path.lower() for path in files(vm.snapshots, vm.disks)}
+        self._are_all_listed = "" not in self._listed_paths and all(checkpoint.disks for checkpoint in vm.snapshots)
+        self._parents = ParentFiles(entry)
 
     def _paths_below(self, path: str) -> list[str]:
         """Return the files that a checkpoint file builds on, in lower case, down to the disk's own file."""
         chain = [path.lower()]
         while _is_checkpoint_file(chain[-1]):
-            parent = self._parents.get(chain[-1], "").lower()
+            parent = self._parents.by_child.get(chain[-1], "").lower()
             if not parent or parent in chain:
                 break
             chain.append(parent)
@@ -93,7 +115,7 @@ class CheckpointFiles:
 
     def _unlisted_parents(self, state: Snapshot, known_paths: set[str]) -> Iterator[tuple[VirtualDisk, str]]:
         for disk in state.disks:
-            parent = self._parents.get(disk.path.lower(), "")
+            parent = self._parents.by_child.get(disk.path.lower(), "")
             if parent and _is_checkpoint_file(disk.path) and parent.lower() not in known_paths:
                 yield disk, parent
 
@@ -117,9 +139,9 @@ class CheckpointFiles:
 
     def _parent_disk(self, child: VirtualDisk, path: str) -> VirtualDisk:
         """Return the record of a parent file. A size of 0 counts as unread."""
-        file_bytes = self._file_bytes.get(path.lower(), 0)
+        file_bytes = self._parents.file_bytes(path)
         kind = DiskKind.FIXED if file_bytes >= child.size_bytes else DiskKind.DYNAMIC
-        if _is_checkpoint_file(path) or path.lower() in self._parents:
+        if _is_checkpoint_file(path) or path.lower() in self._parents.by_child:
             kind = DiskKind.DIFFERENCING
         name = path.rpartition("\\")[2]
         return replace(child, name=name, path=path, kind=kind, file_bytes=file_bytes, rewritten_bytes=0, parent="")

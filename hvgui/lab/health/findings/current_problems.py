@@ -23,6 +23,7 @@ from hvgui.cluster.rules.health.volumes import leaves_one_connection
 from hvgui.cluster.rules.network.switches import unbound_switches
 from hvgui.cluster.rules.quorum import shown_quorum_status
 from hvgui.cluster.rules.reported_faults import faults_of
+from hvgui.cluster.rules.storage.base_images import vms_needing_volume
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, volume_state
 from hvgui.cluster.rules.storage.volume_space import places_of
 from hvgui.cluster.values.ids import VmId
@@ -106,14 +107,14 @@ def vms_without_volume(cluster: Cluster) -> set[VmId]:
     """Return the VMs on volumes that can't be used. The volume's finding explains why they don't fail over."""
     usable = (VolumeState.DIRECT, VolumeState.REDIRECTED)
     volumes = (volume for volume in cluster.volumes.values() if volume.state not in usable)
-    return {vm for volume in volumes for vm in cluster.vms_on_volume(volume.id)}
+    return {vm for volume in volumes for vm in vms_needing_volume(cluster, volume.id)}
 
 
 def vms_on_one_connection(cluster: Cluster) -> set[VmId]:
     """Return the VMs on volumes that only one node is connected to. That explains why they don't fail over."""
     lost = faults_of(cluster, BadState.VOLUME_NOT_CONNECTED)
     volumes = (volume_of(cluster, fault) for fault in lost if leaves_one_connection(cluster, fault))
-    return {vm for volume in volumes if volume is not None for vm in cluster.vms_on_volume(volume.id)}
+    return {vm for volume in volumes if volume is not None for vm in vms_needing_volume(cluster, volume.id)}
 
 
 def symptom_keys(cluster: Cluster) -> set[str]:
@@ -274,7 +275,7 @@ def _advice_for_unavailable(cluster: Cluster, down: Sequence[VirtualMachine]) ->
     vms_without_storage = vms_without_volume(cluster)
     for volume in cluster.volumes.values():
         if not cluster.luns[volume.lun].up:
-            vms_without_storage.update(cluster.vms_on_volume(volume.id))
+            vms_without_storage.update(vms_needing_volume(cluster, volume.id))
     if any(vm.id in vms_without_storage for vm in down):
         return f"Bring {plural(len(down), 'its', 'their')} storage back first."
     if all(vm.state is VmState.CRITICAL and not cluster.nodes[vm.owner].has_power for vm in down):

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
     made_up_bytes,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.new_files import new_root
 from hvgui.cluster.rules.storage.space_runway import fills_space, stored_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -28,7 +29,7 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.requests.checks.volume_choice import local_destination, volume_option, volume_options
 from hvgui.requests.migration.storage_migration import MoveStorage
-from hvgui.requests.migration.volume_evacuation import stored_bytes_by_place
+from hvgui.requests.migration.volume_evacuation import image_bytes, stored_bytes_by_place
 
 _VMS_PER_STEP = 100
 
@@ -73,7 +74,7 @@ class MoveStorageForm(JobForm):
         for number, vm in enumerate(self._vms, start=1):
             if vm in self.cluster.vms:
                 sizes = stored_bytes_by_place(self.cluster, self.cluster.vms[vm])
-                self._stored_bytes[vm] = sum(sizes.values())
+                self._stored_bytes[vm] = sum(sizes.values()) + image_bytes(self.cluster, self.cluster.vms[vm])
                 self._bytes_by_place.update(sizes)
             if number % _VMS_PER_STEP == 0:
                 yield
@@ -139,7 +140,8 @@ def _about(vms: list[VirtualMachine]) -> str:
 
 
 def _is_all_on(cluster: Cluster, vm: VirtualMachine, place: StoragePlace) -> bool:
-    return not place.is_local and not vm.local_files and all(place.holds(cluster, disk) for disk in vm.disks)
+    files = (*vm.disks, *all_images_of(cluster, vm))
+    return not place.is_local and not vm.local_files and all(place.holds(cluster, file) for file in files)
 
 
 def _places(cluster: Cluster, *, with_local_disk: bool) -> list[StoragePlace]:

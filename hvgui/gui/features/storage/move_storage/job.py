@@ -32,6 +32,7 @@ from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.migration.volume_evacuation import image_bytes
 
 _MAX_NAMED_PLACES = 3
 
@@ -54,6 +55,9 @@ def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
         vm = cluster.vms[move.vm]
         target = move.target_place(cluster)
         sources = places_of(cluster, vm.disks)
+        copied_image_bytes = image_bytes(cluster, vm)
+        if copied_image_bytes:
+            moved.arriving[target] += copied_image_bytes
         for source in sources:
             space = vm_space(cluster, vm, source)
             if source != target:
@@ -61,7 +65,7 @@ def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
                 moved.arriving[target] += space.total_bytes
                 moved.growth[target] += space.growth_bytes
                 moved.memory[target] += space.memory_bytes
-            elif len(sources) > 1 or move.folder:
+            elif len(sources) > 1 or move.folder or copied_image_bytes:
                 moved.arriving[target] += space.total_bytes - space.memory_bytes
                 moved.replaced[target] += space.total_bytes - space.memory_bytes
     return moved
