@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.storage.base_images import vms_on_image
+from hvgui.cluster.rules.storage.base_images import is_base_image, vms_on_image
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, VmSpace, place_size, vm_space
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -82,11 +82,9 @@ class StoredFileTable(RecordTable):
         place = storage_place_at(cluster, self.storage)
         if isinstance(record, DetachedDisk):
             space = VmSpace(VmId(-1), record.disk.file_bytes, 0, 0, 0)
-            users = vms_on_image(cluster, record.disk)
-            files = record.disk.path
-            if users:
-                files = tr("Used by {vms}. {path}", vms=vm_names(cluster, users), path=files)
-            return StoredFiles(record.disk.name, space, files, disks=(record.disk,), place=place, is_image=bool(users))
+            disk = record.disk
+            is_image = is_base_image(cluster, disk)
+            return StoredFiles(disk.name, space, disk.path, disks=(disk,), place=place, is_image=is_image)
         disks = tuple(disk for disk in record.disks if place.holds(cluster, disk))
         file_names = ", ".join(disk.name for disk in disks)
         name = self._cluster_view.vm_label(record)
@@ -122,6 +120,13 @@ def _owner(view: ClusterView, row: StoredFiles) -> str | None:
     if row.vm is None:
         return None
     return node_name(view.cluster, row.vm.owner)
+
+
+def _file_names(view: ClusterView, row: StoredFiles) -> str:
+    if not row.is_image:
+        return row.file_names
+    users = vm_names(view.cluster, vms_on_image(view.cluster, row.disks[0]))
+    return tr("Used by {vms} ({path})", vms=users, path=row.file_names)
 
 
 def _are_files_assumed(view: ClusterView, row: StoredFiles) -> bool:
@@ -188,7 +193,7 @@ STORED_FILE_TABLE = TableKind(
             format_bytes,
             is_assumed=_is_growth_assumed,
         ),
-        Column("files", "Files", lambda _, row: row.file_names, 24, tint=quiet),
+        Column("files", "Files", _file_names, 24, tint=quiet),
     ),
     sorted_by=None,
     can_drag=True,

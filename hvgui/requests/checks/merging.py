@@ -27,6 +27,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import images_below
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
@@ -126,7 +127,8 @@ def state_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
             "Bring the node up, or move the virtual machine to another node.", on_host="Bring the host up."
         )
         return Problem("node-down", text, remedy)
-    for disk in (*merging.lower.disks, *(upper for upper, _ in merging.pairs)):
+    files = (*merging.lower.disks, *(upper for upper, _ in merging.pairs))
+    for disk in (*files, *images_below(cluster, vm, files)):
         if not disk_access(cluster, vm.owner, disk).is_there:
             text = f"{node.name} can't access {disk.name} of {vm.name}."
             return Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume).")

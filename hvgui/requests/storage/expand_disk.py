@@ -36,6 +36,7 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.knowledge.assumptions import SmallerDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import images_below
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
@@ -268,7 +269,8 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> I
         text = f"{refusal} because {sharers[0].name} shares it, which hvgui doesn't simulate."
         yield Problem("shared-disk", text, "Remove it from the other virtual machines first.")
     yield from needed_file_problems(cluster, vm, [disk], f"expand {disk.name}")
-    if lost := lost_disk(cluster, vm.owner, disk):
+    reasons = (lost_disk(cluster, vm.owner, file) for file in (disk, *images_below(cluster, vm, [disk])))
+    if lost := next(filter(None, reasons), ""):
         yield Problem("no-way", f"{refusal} because {lost}.", "Restore its storage first.")
     if vm.is_running and (why := why_not_while_running(cluster, disk)):
         text = f"{refusal} while {vm.name} is running, because {why}."

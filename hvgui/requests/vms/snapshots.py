@@ -36,6 +36,7 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
+from hvgui.cluster.rules.storage.base_images import images_below
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_nearly_full, known_room, place_size, places_of
@@ -308,7 +309,8 @@ def _access_problems(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualD
         )
         yield Problem("node-down", text, remedy)
         return
-    unreachable = [disk.name for disk in disks if not disk_access(cluster, vm.owner, disk).is_there]
+    files = (*disks, *images_below(cluster, vm, disks))
+    unreachable = [disk.name for disk in files if not disk_access(cluster, vm.owner, disk).is_there]
     if unreachable:
         text = f"{node.name} can't access {', '.join(dict.fromkeys(unreachable[:3]))} of {vm.name}."
         yield Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine.")

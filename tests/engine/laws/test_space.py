@@ -6,6 +6,12 @@ Dynamic disks may be overcommitted: only what their files take counts. Cases tha
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage.storage_access import disk_access
 from tests.harness.engine.crowded_runs import EACH_RUN, crowded_run
 from tests.harness.engine.space_counts import bytes_of_files, used_and_size_bytes
 
@@ -26,3 +32,33 @@ def test_without_jobs_only_files_take_space(seed: int) -> None:
         file_bytes = bytes_of_files(world.cluster)
         for place, (used_bytes, _) in used_and_size_bytes(world.cluster).items():
             assert used_bytes == file_bytes[place], (place, after)
+
+
+def test_images_take_their_space_once(seed: int) -> None:
+    for world, after in crowded_run(seed, on_images=True).moments:
+        file_bytes = bytes_of_files(world.cluster)
+        for place, (used_bytes, size_bytes) in used_and_size_bytes(world.cluster).items():
+            assert file_bytes[place] <= used_bytes <= size_bytes, (place, after)
+            assert world.cluster.tasks or used_bytes == file_bytes[place], (place, after)
+
+
+def files_below(cluster: Cluster, vm: VirtualMachine) -> Iterator[VirtualDisk]:
+    """Yield all that the disks of a VM build on. Raises KeyError for a file that is gone."""
+    detached = (entry.disk for entry in cluster.detached_disks.values())
+    files = {file.path: file for file in (*detached, *vm.checkpoint_disks) if file.local_node in (None, vm.owner)}
+    for disk in vm.disks:
+        parent = disk.parent
+        while parent:
+            yield files[parent]
+            parent = files[parent].parent
+
+
+def test_every_vm_has_its_images_and_only_runs_with_them(seed: int) -> None:
+    for world, after in crowded_run(seed, on_images=True).moments:
+        cluster = world.cluster
+        for vm in cluster.vms.values():
+            can_read = [disk_access(cluster, vm.owner, file).is_there for file in files_below(cluster, vm)]
+            can_read_own = all(disk_access(cluster, vm.owner, disk).is_there for disk in vm.disks)
+            # A node that has just crashed takes all storage from VMs that still count as running.
+            if vm.state is VmState.RUNNING and can_read_own and cluster.nodes[vm.owner].is_up:
+                assert all(can_read), (vm.name, after)

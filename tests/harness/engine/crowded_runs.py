@@ -18,11 +18,13 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.snapshots import shown
-from hvgui.cluster.records.storage import DiskKind, NodeDrive, VirtualDisk
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, NodeDrive, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
+    FileUse,
     GuestMemory,
     Load,
     LoadCurve,
+    LocalFile,
     MemoryRegion,
     MemorySettings,
     Scheduling,
@@ -72,6 +74,13 @@ DRIVE = "D:\\"
 _STEPS = 120
 _VMS = 7
 _PLACE_OF = attrgetter("volume", "lun", "local_node")
+_BASE = VirtualDisk("base.vhd", 4 * GIB, file_bytes=GIB, path="C:\\ClusterStorage\\Volume1\\base.vhd", volume=VOLUME1)
+_ABOVE_BASE = VirtualDisk("patched.vhd", 4 * GIB, DiskKind.DIFFERENCING, GIB // 2, parent=_BASE.path)
+_PATCHED = replace(_ABOVE_BASE, path="C:\\ClusterStorage\\Volume2\\patched.vhd", volume=VOLUME2)
+_ON_LUN = replace(_ABOVE_BASE, path="E:\\patched.vhd", lun=OWN)
+_LOCAL = replace(_ABOVE_BASE, path=f"{DRIVE}patched.vhd", local_node=NODES[1])
+_IMAGES = (_BASE, _PATCHED, _ON_LUN, _LOCAL)
+_IMAGE_OF_VM = {0: _ON_LUN, 1: _LOCAL, 2: _PATCHED, 4: _BASE, 5: _BASE}
 
 
 class Moment(NamedTuple):
@@ -81,12 +90,15 @@ class Moment(NamedTuple):
     after: str
 
 
-def crowded_record(seed: int) -> ClusterRecord:
+def crowded_record(seed: int, *, on_images: bool = False) -> ClusterRecord:
     """Return three nodes with 10 GB and four processors for VMs, and volumes, a LUN and drives with little room."""
     dice = Random(f"cluster {seed}")
     profile = PROFILES[RELEASES[seed % len(RELEASES)]]
     vms = tuple(_vm(dice, number) for number in range(_VMS))
-    record = replace(storage_record(*vms), profile=profile)
+    images = _IMAGES if on_images else ()
+    if on_images:
+        vms = tuple(map(_on_image, vms))
+    record = replace(storage_record(*vms), profile=profile, detached_disks=tuple(map(DetachedDisk, images)))
     nodes = []
     for node in record.nodes:
         processor = replace(node.processor, sockets=1, cores_per_socket=2, slat=profile.functional_level > 0)
@@ -96,7 +108,8 @@ def crowded_record(seed: int) -> ClusterRecord:
 
     def used_bytes(volume: VolumeId | None = None, lun: LunId | None = None, node: NodeId | None = None) -> int:
         stored = (vm for vm in vms if _PLACE_OF(vm.disks[0]) == (volume, lun, node))
-        return sum(vm.disks[0].file_bytes + memory_file_bytes(profile, vm) for vm in stored)
+        image_bytes = sum(image.file_bytes for image in images if _PLACE_OF(image) == (volume, lun, node))
+        return image_bytes + sum(vm.disks[0].file_bytes + memory_file_bytes(profile, vm) for vm in stored)
 
     volumes = []
     for volume in record.volumes:
@@ -140,6 +153,15 @@ def _vm(dice: Random, number: int) -> VirtualMachine:
         failover=PATIENT,
         highly_available=disk.local_node is None,
     )
+
+
+def _on_image(vm: VirtualMachine) -> VirtualMachine:
+    image = _IMAGE_OF_VM.get(vm.id)
+    if image is None:
+        return vm
+    child = replace(vm.disks[0], kind=DiskKind.DIFFERENCING, file_bytes=GIB // 2, parent=image.path)
+    local_files = () if image.local_node is None else (LocalFile(FileUse.PARENT_DISK, image.path, image.local_node),)
+    return replace(vm, disks=(child,), local_files=local_files)
 
 
 def _memory_settings(dice: Random, startup_bytes: int) -> MemorySettings:
@@ -258,10 +280,10 @@ class CrowdedRun(NamedTuple):
 
 
 @lru_cache(maxsize=8)
-def crowded_run(seed: int) -> CrowdedRun:
+def crowded_run(seed: int, *, on_images: bool = False) -> CrowdedRun:
     """Return the run of a seed. Its worlds must not be changed."""
     dice = Random(f"requests {seed}")
-    world = new_world(crowded_record(seed), seed)
+    world = new_world(crowded_record(seed, on_images=on_images), seed)
     told = Recorder()
     moments = []
 

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from msgspec import structs
 
 from hvgui import Lab
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 
@@ -289,6 +290,48 @@ def _move_to_other_node(hardware: Hardware, guest: Guest, random: Random) -> Job
     return Job(guest.name, begin, (load,), ((guest.node, guest.home), (node, home)), _turning_off(guest))
 
 
+def _putting_on_image(guest: Guest, home: str) -> Callable[[Lab], None]:
+    """The VM's own file and its image then have half of its data each."""
+
+    def prepare(lab: Lab) -> None:
+        lab.ask("turn-off", vm=guest.name)
+        cluster = lab.world.cluster
+        vm = cluster.vms[lab.vms[guest.name].id]
+        volume = cluster.volumes[lab.volumes[VOLUMES[home]].id]
+        half = structs.replace(vm.disks[0], kind=DiskKind.DYNAMIC, file_bytes=DISK_BYTES // 2)
+        path = f"{volume.path}\\base-{guest.name}.vhd"
+        image = structs.replace(half, name="base.vhd", path=path, volume=volume.id, lun=None, local_node=None)
+        cluster.put(DetachedDisk(image))
+        cluster.put(structs.replace(vm, disks=(structs.replace(half, kind=DiskKind.DIFFERENCING, parent=path),)))
+
+    return prepare
+
+
+def _clone_on_image(hardware: Hardware, guest: Guest, random: Random) -> Job:
+    image_home = random.choice([home for home in VOLUMES if home != guest.home])
+    home = random.choice(list(VOLUMES))
+    node = random.choice(NODES)
+    reader = guest.node if guest.home in ("lun", "local") else node
+    written = hardware.access(node, home, DISK_BYTES / 2)
+    of_disk = hardware.access(reader, guest.home, DISK_BYTES / 2, reads=True) + crossing(reader, node, DISK_BYTES / 2)
+    of_image = hardware.access(node, image_home, DISK_BYTES / 2, reads=True)
+    name = f"COPY-{guest.name}"
+    begin = _asking("clone-vm", vm=guest.name, name=name, to=node, then_start=False, volume=VOLUMES[home])
+    places = ((reader, guest.home), (node, home))
+    return Job(name, begin, (of_disk + written, of_image + written), places, _putting_on_image(guest, image_home))
+
+
+def _move_on_image(hardware: Hardware, guest: Guest, random: Random) -> Job:
+    image_home = random.choice(list(VOLUMES))
+    home = random.choice([home for home in VOLUMES if home != guest.home])
+    written = hardware.access(guest.node, home, DISK_BYTES / 2)
+    sources = (guest.home, image_home)
+    phases = tuple(hardware.access(guest.node, source, DISK_BYTES / 2, reads=True) + written for source in sources)
+    begin = _asking("move-storage", vm=guest.name, volume=VOLUMES[home])
+    places = tuple((guest.node, place) for place in (*sources, home))
+    return Job(guest.name, begin, phases, places, _putting_on_image(guest, image_home))
+
+
 def _writing_memory(request: str) -> Callable[[Hardware, Guest, Random], Job]:
     def job(hardware: Hardware, guest: Guest, random: Random) -> Job:
         load = hardware.access(guest.node, guest.home, MEMORY_BYTES)
@@ -343,6 +386,8 @@ JOBS: dict[str, Callable[[Hardware, Guest, Random], Job]] = {
     "restore": _restore,
     "quick-migrate": _quick_migrate,
     "merge": _merge,
+    "clone-on-image": _clone_on_image,
+    "move-on-image": _move_on_image,
 }
 
 
@@ -351,7 +396,7 @@ def is_possible(kind: str, hardware: Hardware, guest: Guest) -> bool:
         return guest.home != "local"
     if kind == "move-to-other-node":
         return guest.home == "local" and hardware.release >= "2012"
-    return kind != "move-storage" or hardware.release >= "2012"
+    return kind not in ("move-storage", "move-on-image") or hardware.release >= "2012"
 
 
 def random_jobs(hardware: Hardware, kinds: list[str], random: Random) -> list[Job]:

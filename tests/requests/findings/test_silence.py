@@ -54,7 +54,7 @@ def test_every_kind_that_endangers_something_is_produced() -> None:
     assert endangering - CLUSTERS_BY_KIND.keys() == set()
 
 
-def uses(effect: Effect, thing: HealthObject) -> bool:
+def uses(cluster: Cluster, effect: Effect, thing: HealthObject) -> bool:
     if thing.kind == "node":
         return thing.id in effect.nodes
     if thing.kind == "vm" and effect.action not in OF_WHOLE_NODES:
@@ -65,7 +65,7 @@ def uses(effect: Effect, thing: HealthObject) -> bool:
 
 
 def is_endangered(cluster: Cluster, effect: Effect, finding: HealthFinding) -> bool:
-    if effect.action not in finding.endangers or not any(uses(effect, thing) for thing in finding.objects):
+    if effect.action not in finding.endangers or not any(uses(cluster, effect, thing) for thing in finding.objects):
         return False
     networks = [cluster.networks[thing.id] for thing in finding.objects if thing.kind == "network"]
     return not networks or any(uses_network(cluster, effect, network) for network in networks)

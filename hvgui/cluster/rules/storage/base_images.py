@@ -28,16 +28,17 @@ def images_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
     # Few VMs have a parent disk at all, and thousands are asked for.
     for disk in vm.disks:
         if disk.parent:
-            return _images_below(cluster, vm, vm.disks)
+            return images_below(cluster, vm, vm.disks)
     return ()
 
 
 def all_images_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
     """Return `images_of` with the images that only a checkpoint needs. A move or an export takes them all."""
-    return _images_below(cluster, vm, (*vm.disks, *vm.checkpoint_disks))
+    return images_below(cluster, vm, (*vm.disks, *vm.checkpoint_disks))
 
 
-def _images_below(cluster: Cluster, vm: VirtualMachine, disks: Iterable[VirtualDisk]) -> tuple[VirtualDisk, ...]:
+def images_below(cluster: Cluster, vm: VirtualMachine, disks: Iterable[VirtualDisk]) -> tuple[VirtualDisk, ...]:
+    """Return the images below some of a VM's files."""
     children = [disk for disk in disks if disk.parent]
     if not children or forgets_base_images(cluster):
         return ()

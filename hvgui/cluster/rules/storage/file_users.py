@@ -126,10 +126,13 @@ def _with_vms(index: _FileIndex, vms: dict[VmId, VirtualMachine], revision: int 
     users = index.users.copy()
     # Only the paths of changed VMs are read again, or moving many VMs would read all paths for each of them.
     changed = [vm for vm in vms.values() if index.vms.get(vm.id) is not vm]
+    # Thousands of VMs can need one base image, so each path's users are put together once.
+    added: dict[str, list[VmId]] = {}
     for vm in changed:
         for path in needed_paths(vm):
-            if vm.id not in users.get(path, ()):
-                users[path] = (*users.get(path, ()), vm.id)
+            added.setdefault(path, []).append(vm.id)
+    for path, new_users in added.items():
+        users[path] = tuple(dict.fromkeys((*users.get(path, ()), *new_users)))
     return _FileIndex(revision, vms, users)
 
 
