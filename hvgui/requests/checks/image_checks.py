@@ -33,7 +33,7 @@ def moved_image_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Probl
     subject = f"the base {plural(len(images), 'image', 'images')} {names}"
     if all(image.file_bytes for image in images):
         size = format_bytes(sum(image.file_bytes for image in images))
-        text = f"Hyper-V may copy {subject} ({size}) with {vm.name}, so the lab counts that copy."
+        text = f"Hyper-V may copy {subject} ({size}) with {vm.name}. The lab counts that copy."
     else:
         text = (
             f"Hyper-V may copy {subject} with {vm.name}. A size wasn't read, so the move can take more space and time."

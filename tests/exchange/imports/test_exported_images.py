@@ -11,10 +11,11 @@ from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.export.plan import plan_export
+from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.image import open_image
 from tests.harness.engine.engine_world import guest
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, storage_record
-from tests.harness.files.import_folders import VM, exported, found_in
+from tests.harness.files.import_folders import VM, exported
 
 BASE = VirtualDisk("base.vhd", GIB, file_bytes=40 * MIB, path="C:\\ClusterStorage\\Volume2\\base.vhd", volume=VOLUME2)
 
@@ -44,7 +45,7 @@ def test_exported_disk_opens_with_its_images(tmp_path: Path) -> None:
 
 
 def test_import_gets_one_disk_with_all_data(tmp_path: Path) -> None:
-    found = found_in(exported(cluster_on_two_images(), tmp_path))
+    (found,) = scan_for_vms(exported(cluster_on_two_images(), tmp_path)).machines
     (disk,) = found.machine.disks
     assert (disk.kind, disk.parent, disk.file_bytes) == (DiskKind.DYNAMIC, "", 54 * MIB)
     assert not found.problems
@@ -53,5 +54,5 @@ def test_import_gets_one_disk_with_all_data(tmp_path: Path) -> None:
 def test_export_without_its_image_is_refused(tmp_path: Path) -> None:
     folder = exported(cluster_on_two_images(), tmp_path)
     next(folder.rglob("base.vhd")).unlink()
-    found = found_in(folder)
+    (found,) = scan_for_vms(folder).machines
     assert [problem.code for problem in found.problems] == ["damaged"]

@@ -34,6 +34,7 @@ from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.engine.storage_labs import SAN, SPARE, SPARE2, VOLUME1, VOLUME2, disk
 from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.on_images import inventory_on_images
 from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off, reads_status
@@ -327,3 +328,20 @@ def test_refused_move_says_why_it_needs_more_than_what_arrives():
     cluster = cluster_with(replace(vm, disks=(*vm.disks, data)))
     (refusal,) = MoveStorage(vm.id, VOLUME2).refusals(cluster)
     assert "The 100 GB that are already there are copied too." in refusal.message
+
+
+@pytest.mark.thorough
+def test_base_image_names_its_vms_and_counts_in_their_move(user_of, tmp_path):
+    user = user_of(cluster_of(inventory_on_images(), tmp_path).record())
+    images = next(volume.id for volume in user.cluster.volumes.values() if volume.name == "Images")
+    looks_at_volume(user, images)
+    ((name, state, total, files),) = _cells(user, "files", "name", "state", "total", "files")
+    assert (name, state, total) == ("Base.vhdx", "Base image", "60 GB")
+    assert re.fullmatch(r"Used by \w+, \w+.* \(C:\\ClusterStorage\\Images\\Base\.vhdx\)", files)
+
+    select_object(user.app, vm_ref(user.vm("ERP").id))
+    run_command(user.app, "vm.move-storage")
+    dialog = user.sees(JobDialog)
+    user.until(lambda: "may copy the base image Base.vhdx (60 GB)" in dialog.answer.text)
+    # Its own 3 GB, the image, and 8 GB for its memory file.
+    assert dialog.job.moved.arriving.total() == 71 * GIB
