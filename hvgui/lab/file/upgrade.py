@@ -241,6 +241,11 @@ def _from_12_to_13(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
     _copy_tables(old, new, 12)
 
 
+def _from_13_to_14(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """Version 14 has kinds of records that hvgui 0.12 can't read."""
+    _copy_tables(old, new, 13)
+
+
 def _copy_tables(old: sqlite3.Connection, new: sqlite3.Connection, version: int) -> None:
     for table in table_names(version):
         _copy_table(old, new, table)
@@ -265,6 +270,7 @@ STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
     10: _from_10_to_11,
     11: _from_11_to_12,
     12: _from_12_to_13,
+    13: _from_13_to_14,
 }
 """The migration from each older version to the next."""
 

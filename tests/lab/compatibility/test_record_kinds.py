@@ -41,7 +41,7 @@ FILE_VERSIONS = {
     "0.10": 11,
     "0.11": 12,
     "0.12": 13,
-    "0.13": 13,
+    "0.13": 14,
 }
 """The version of the lab files that each release writes. Lines are only ever added."""
 
