@@ -1,7 +1,7 @@
 """A failover cluster in Python: try maintenance, failures and policies on it in a few lines.
 
 >>> from hvgui import Lab
->>> lab = Lab.sample("medium-business-5", seed=7)
+>>> lab = Lab.sample("medium-business-6", seed=7)
 >>> move = lab.live_migrate("FILE01", to="HOST4")
 >>> lab.run_until_idle()
 >>> move.state

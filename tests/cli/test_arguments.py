@@ -45,14 +45,15 @@ def test_samples_are_listed_with_the_name_of_the_edition_that_their_card_opens(c
         cli.main(["--samples"])
     rows = [re.split(r" {2,}", line) for line in capsys.readouterr().out.splitlines()[1:]]
     older = "todays-business, medium-business, medium-business-2, medium-business-3, medium-business-4"
-    assert ["Medium business", "medium-business-5", older] in rows
+    older += ", medium-business-5"
+    assert ["Medium business", "medium-business-6", older] in rows
     listed = [name for row in rows for cell in row[1:] for name in cell.split(", ")]
     assert sorted(listed) == sorted(names_with_editions())
 
 
 def test_unknown_sample_is_answered_with_names_and_titles(capsys) -> None:
     assert cli.main(["health", "nowhere"]) == 2
-    assert "medium-business-5 (Medium business)" in capsys.readouterr().err
+    assert "medium-business-6 (Medium business)" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("option", ["--platform", "--profile"])

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import Controller, DetachedDisk, DiskKind
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve, MemoryRegion
 from hvgui.cluster.records.vms import VirtualMachine, memory_files
 from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS, by_the_clock
@@ -26,6 +27,11 @@ from hvgui.exchange.building.sample_history import made_up_history
 _DYNAMIC_TAGS = frozenset({"web", "application", "batch", "development", "test"})
 _FIRST_DAY = date(2026, 12, 5)
 """A Saturday, like the first day of a lab without dates."""
+_WORKING_DAY = date(2026, 12, 8)
+"""A Tuesday."""
+_IMAGE_NAME = "Base2022.vhdx"
+_CHANGED_BYTES = 6 * GIB
+"""What each test server has written since it was created from the image."""
 _UNEVEN_PLACES = {
     "HOST1": ("SQL02", "SQL06", "RDS02", "RDS06", "APP04", "APP08"),
     "HOST3": ("SQL04", "RDS04"),
@@ -184,6 +190,52 @@ def _with_office_hours(record: ClusterRecord, _random: Random) -> ClusterRecord:
     return replace(record, vms=tuple(replace(vm, load=by_the_clock(vm.load)) for vm in record.vms))
 
 
+def _in_generation_2(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let the VMs boot from SCSI. The test servers stay in generation 1, which their image was installed in."""
+
+    def in_generation_2(vm: VirtualMachine) -> VirtualMachine:
+        if _is_test_server(vm):
+            return vm
+        disks = tuple(
+            replace(disk, controller=Controller.SCSI, controller_location=location)
+            for location, disk in enumerate(vm.disks)
+        )
+        return replace(vm, generation=2, disks=disks)
+
+    return replace(record, vms=tuple(map(in_generation_2, record.vms)))
+
+
+def _with_image_for_tests(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Give the test servers differencing disks on one base image, which is on their volume."""
+    disks = [vm.disks[0] for vm in record.vms if _is_test_server(vm)]
+    volume = next(volume for volume in record.volumes if volume.id == disks[0].volume)
+    image = replace(disks[0], name=_IMAGE_NAME, path=f"{volume.path}\\Images\\{_IMAGE_NAME}")
+
+    def on_image(vm: VirtualMachine) -> VirtualMachine:
+        if not _is_test_server(vm):
+            return vm
+        child = replace(vm.disks[0], kind=DiskKind.DIFFERENCING, parent=image.path, file_bytes=_CHANGED_BYTES)
+        return replace(vm, disks=(child, *vm.disks[1:]))
+
+    saved_bytes = sum(disk.file_bytes - _CHANGED_BYTES for disk in disks) - image.file_bytes
+    emptier = replace(volume, used_bytes=volume.used_bytes - saved_bytes)
+    return replace(
+        record,
+        vms=tuple(map(on_image, record.vms)),
+        volumes=tuple(emptier if other is volume else other for other in record.volumes),
+        detached_disks=(DetachedDisk(image),),
+    )
+
+
+def _is_test_server(vm: VirtualMachine) -> bool:
+    return vm.name.startswith("TEST")
+
+
+def _on_a_working_day(record: ClusterRecord, random: Random) -> ClusterRecord:
+    """Begin on a weekday, with a history that ends there."""
+    return replace(record, first_day=_WORKING_DAY.isoformat(), readings=made_up_history(record, _WORKING_DAY, random))
+
+
 EDITIONS = {
     "article-lab-2": SampleEdition("article-lab", (_at_rest,), has_title=True),
     "article-lab-3": SampleEdition("article-lab", (_at_rest, _with_memory_for_builds), warm_up_seconds=300),
@@ -218,6 +270,13 @@ EDITIONS = {
         (_with_office_hours,),
         warm_up_seconds=300,
         builds_on="medium-business-4",
+        opening_second=MORNING_SECONDS,
+    ),
+    "medium-business-6": SampleEdition(
+        "todays-business",
+        (_in_generation_2, _with_image_for_tests, _on_a_working_day),
+        warm_up_seconds=300,
+        builds_on="medium-business-5",
         opening_second=MORNING_SECONDS,
     ),
     "hyperconverged-2": SampleEdition("hyperconverged"),

@@ -20,7 +20,7 @@ class FailureScene(Scene):
 
     def play(self) -> None:
         """Take the pictures."""
-        panes, bridge = self.open_sample("medium-business-5")
+        panes, bridge = self.open_sample("medium-business-6")
         cluster = Ref(Kind.CLUSTER)
         node = next(node for node in bridge.cluster.nodes.values() if node.name == "HOST2")
         self._skip_to(180)  # so that the graphs have some history
@@ -95,7 +95,7 @@ class IncidentScene(Scene):
 
     def play(self) -> None:
         """Take the picture."""
-        panes, bridge = self.open_sample("medium-business-5")
+        panes, bridge = self.open_sample("medium-business-6")
         nodes = {node.name: node.id for node in bridge.cluster.nodes.values()}
         for seconds, request in (
             (60, DrainNode(nodes["HOST1"])),

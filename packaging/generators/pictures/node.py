@@ -14,7 +14,7 @@ class NodeScene(Scene):
 
     def play(self) -> None:
         """Take the picture."""
-        panes, bridge = self.open_sample("medium-business-5")
+        panes, bridge = self.open_sample("medium-business-6")
         panes.reveal(node_ref(min(bridge.cluster.nodes)))
         for seconds in range(10, 120, 5):
             self._skip_to(seconds)

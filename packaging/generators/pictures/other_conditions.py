@@ -16,7 +16,7 @@ class OtherConditionsScene(Scene):
 
     def play(self) -> None:
         """Take the picture."""
-        panes, bridge = self.open_sample("medium-business-5")
+        panes, bridge = self.open_sample("medium-business-6")
         file_server = next(vm for vm in bridge.cluster.vms.values() if vm.name == "FILE01")
         panes.reveal(vm_ref(file_server.id))
         dialog = self._open("vm.live-migrate-ask", MigrateDialog)

@@ -32,7 +32,7 @@ class OverviewScene(Scene):
     def play(self) -> None:
         """Record the scene and write the file."""
         self._frames: list[tuple[float, QImage]] = []
-        panes, bridge = self.open_sample("medium-business-5")
+        panes, bridge = self.open_sample("medium-business-6")
         panes.reveal(Ref(Kind.CLUSTER))  # An earlier scene may have selected a node of this sample.
         bridge.session.set_speed(20.0)
         bridge.session.play()

@@ -12,7 +12,7 @@ from hvgui.requests.vms.lifecycle import ShutDownVm
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import run_command, select_object
 
-SAMPLE = "medium-business-5"
+SAMPLE = "medium-business-6"
 FAST = 10.0
 
 pytestmark = pytest.mark.thorough
