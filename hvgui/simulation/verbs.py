@@ -87,7 +87,7 @@ class Verbs(ABC):
         return task if isinstance(task, LabTask) else None
 
     def new_vm(self, name: str, node: OneNode, **values: object) -> LabTask:
-        """Create a VM. Further values are those of a scenario's `new-vm`, such as `memory="4 GB"` or `volume`.
+        """Create a VM. Further values are those of a scenario's `new-vm`, such as `memory="4 GB"` or `image`.
 
         >>> from hvgui import Lab
         >>> lab = Lab.sample("small-business-2")

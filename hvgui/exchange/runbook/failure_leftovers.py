@@ -64,7 +64,7 @@ def _new_vm_and_disk(request: NewVm, cluster: Cluster) -> Iterator[str]:
     node = node_name(cluster, request.node)
     yield left_if(f"Get-VMCount {quoted(request.name)}", f"The VM {request.name} was created on {node}.")
     for disk in new_machine(cluster, request).disks:
-        if disk.lun is None:
+        if disk.lun is None and not request.existing_disk:
             yield left_if(on_file(cluster, request.node, HAS_FILE, disk.path), f"The file {disk.path} was created.")
 
 

@@ -21,7 +21,7 @@ from hvgui.requests.core.powershell import (
     quoted,
     quoted_list,
 )
-from hvgui.requests.core.request import Request
+from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
@@ -85,10 +85,24 @@ def _disc_exists(request: SetDvdDrive, cluster: Cluster, vm: VirtualMachine) -> 
 @NEEDS.register(NewVm)
 def _files_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
     yield from _image_exists(cluster, request.node, request.iso)
-    if request.lun is not None:
+    if request.located(cluster).lun is not None:
         return
-    for disk in new_machine(cluster, request).disks:
-        yield from file_is_gone(cluster, request.node, disk.path)
+    yield from _starting_file_is_usable(request, cluster)
+    if not request.existing_disk:
+        for disk in new_machine(cluster, request).disks:
+            yield from file_is_gone(cluster, request.node, disk.path)
+
+
+def _starting_file_is_usable(request: NewVm, cluster: Cluster) -> Iterator[str]:
+    file = request.starting_file(cluster)
+    if file is None:
+        return
+    node = quoted(node_name(cluster, request.node))
+    use = "parent disk" if request.image else "disk"
+    # The VM doesn't exist yet, and the guard only asks it for its node.
+    guard = f"Assert-UsableFile @{{ ComputerName = {node} }} {quoted(file.path)} -As {quoted(use)}"
+    # On another node, a local path means another file.
+    yield guard if file.local_node is None else f"{guard} -On {node}"
 
 
 def _image_exists(cluster: Cluster, node: NodeId, path: str) -> Iterator[str]:

@@ -56,7 +56,7 @@ def _role_can_be_renamed(request: RenameVm, _cluster: Cluster, vm: VirtualMachin
 
 @NEEDS.register(NewVm)
 def _vm_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
-    if request.is_clustered:
+    if request.located(cluster).is_clustered:
         yield _role_name_is_free(request.name)
     if switch := switch_name(cluster, new_machine(cluster, request).adapters[0]):
         yield _switch_count_is(cluster, request.node, switch, 1)

@@ -329,26 +329,11 @@ class DiskPlan:
         if other is not None:
             return self._plan_disk_of_other_vm(other)
         if detached is None:
-            return None, [self._unavailable_file_problem(existing.key)]
+            return None, [_unavailable_file_problem(self.cluster, existing.key)]
         disk = detached.disk
-        children = children_of(self.cluster, disk.path)
-        if children:
-            text = (
-                f"Can't attach {disk.name} because {children[0]} depends on it, and writing to it would damage that "
-                "disk."
-            )
-            return None, [Problem("is-parent", text, "Create a differencing disk based on it instead.")]
-        # On a real cluster, two VMs can name one file, and only one of them may have given it up.
-        if other_users(self.cluster, disk.key, None):
-            return None, [self._unavailable_file_problem(disk.key)]
+        if problem := attaching_problem(self.cluster, disk):
+            return None, [problem]
         return replace(disk, shared=existing.shared), self._reach_problems(disk)
-
-    def _unavailable_file_problem(self, key: DiskKey) -> Problem:
-        _node, path = key
-        if users := other_users(self.cluster, key, None):
-            text = f"Can't attach {one_line(path)} because {users[0].name} uses it."
-            return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
-        return Problem("no-such-disk", f"The detached disk {one_line(path)} wasn't found.", "Select another disk.")
 
     def _plan_disk_of_other_vm(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
         if any(attached.key == disk.key for attached in self.vm.disks):
@@ -502,6 +487,27 @@ class DiskPlan:
 
 
 # The files of disks
+
+
+def attaching_problem(cluster: Cluster, disk: VirtualDisk) -> Problem | None:
+    """Return why no VM may write to a detached disk."""
+    if children := children_of(cluster, disk.path):
+        text = (
+            f"Can't attach {disk.name} because {children[0]} depends on it, and writing to it would damage that disk."
+        )
+        return Problem("is-parent", text, "Create a differencing disk based on it instead.")
+    # On a real cluster, two VMs can name one file, and only one of them may have given it up.
+    if other_users(cluster, disk.key, None):
+        return _unavailable_file_problem(cluster, disk.key)
+    return None
+
+
+def _unavailable_file_problem(cluster: Cluster, key: DiskKey) -> Problem:
+    _node, path = key
+    if users := other_users(cluster, key, None):
+        text = f"Can't attach {one_line(path)} because {users[0].name} uses it."
+        return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
+    return Problem("no-such-disk", f"The detached disk {one_line(path)} wasn't found.", "Select another disk.")
 
 
 def extension(cluster: Cluster) -> str:

@@ -386,10 +386,10 @@ def homes_of(machine: VirtualMachine) -> list[Home]:
 
 
 def needs_by_place(cluster: Cluster, machine: VirtualMachine) -> Counter[StoragePlace]:
-    """Return how much space the VM's files need in each place."""
+    """Return how much space the VM's files need in each place. A detached disk that it takes has its space."""
     needs = Counter[StoragePlace]()
     for disk, size_bytes in files_with_sizes(machine):
-        needs[StoragePlace.of(cluster, disk)] += size_bytes
+        needs[StoragePlace.of(cluster, disk)] += 0 if disk.key in cluster.detached_disks else size_bytes
     return needs
 
 

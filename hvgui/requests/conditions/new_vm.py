@@ -8,8 +8,12 @@ from hvgui.requests.core.problems import FILLS_VOLUME
 from hvgui.requests.vms.create_and_delete import NewVm
 
 
-def _has_disk(_cluster: Cluster, request: NewVm) -> bool:
-    return request.size_bytes > 0
+def _has_disk(cluster: Cluster, request: NewVm) -> bool:
+    return request.located(cluster).size_bytes > 0
+
+
+def _starts_from_file(_cluster: Cluster, request: NewVm) -> bool:
+    return bool(request.image or request.existing_disk)
 
 
 def _has_network(_cluster: Cluster, request: NewVm) -> bool:
@@ -99,6 +103,14 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
             codes=("memory", "will-not-start", "too-few-processors", "too-many-vcpus", "reserves", "gives-way"),
             applies=_starts,
             on_host="The host has enough memory and processors to start it",
+        ),
+        Condition(
+            "N8",
+            "The disk or image that it starts from exists, and no other disk is damaged",
+            Handling.REFUSES,
+            "Select another disk, or a differencing disk on it.",
+            codes=("no-such-disk", "is-parent", "parent-attached", "no-parent", "kind"),
+            applies=_starts_from_file,
         ),
     ),
     lists_other_problems=True,

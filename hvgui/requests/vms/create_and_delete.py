@@ -13,9 +13,11 @@ from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
     Clients,
     DvdImage,
+    FileUse,
     Guest,
     GuestMemory,
     LoadCurve,
+    LocalFile,
     MemorySettings,
     NetworkAdapter,
 )
@@ -61,6 +63,13 @@ from hvgui.requests.checks.new_vm_checks import (
 )
 from hvgui.requests.checks.space_checks import read_again
 from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.starting_disk import (
+    missing_file_problem,
+    on_image,
+    parents_of,
+    starting_file,
+    starting_file_problems,
+)
 from hvgui.requests.core.asked_folders import with_folders_asked
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import FREE_MEMORY, VM_STATE, Needs, gap_of_vm, unread_warning
@@ -128,6 +137,10 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
     """A folder on a drive of the node, in which the VM gets one of its own. Empty: the host's default folder."""
     installed_bytes: int = 0
     """What the VM's guest has already written to the disk."""
+    image: str = ""
+    """The path or file name of a base image. The VM gets a differencing disk on it, which has the image's size."""
+    existing_disk: str = ""
+    """The path or file name of a detached disk, which the VM takes as it is, and where it is."""
 
     def title(self, cluster: Cluster) -> str:
         del cluster
@@ -136,11 +149,53 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.node not in cluster.nodes:
             return (Problem("no-such-node", f"Node {self.node} wasn't found in this cluster."),)
+        return tuple(self._choice_problems(cluster)) or self.located(cluster)._located_problems(cluster)
+
+    def starting_file(self, cluster: Cluster) -> VirtualDisk | None:
+        """Return its image or its existing disk. None: it has neither, or that file wasn't found."""
+        name = self.image or self.existing_disk
+        return starting_file(cluster, self.node, name) if name else None
+
+    def located(self, cluster: Cluster) -> NewVm:
+        """Return the request with the size that its starting file has, and with the place of an existing disk."""
+        file = self.starting_file(cluster)
+        if file is None:
+            return self
+        if self.image:
+            return replace(self, size_bytes=file.size_bytes)
+        return replace(self, size_bytes=file.size_bytes, volume=file.volume, lun=file.lun)
+
+    def _choice_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        """Check that its starting file exists, and that no other value contradicts that."""
+        name = self.image or self.existing_disk
+        if not name:
+            return
+        file = self.starting_file(cluster)
+        if self.image and self.existing_disk:
+            text = "A virtual machine can start from an image or from an existing disk, but not from both."
+            yield Problem("kind", text, "Select one of them.")
+        elif file is None:
+            yield missing_file_problem(cluster, self.node, name)
+        elif self.is_fixed or self.installed_bytes:
+            text = f"Can't give the disk a fixed size or an installed guest, because it starts from {file.name}."
+            yield Problem("kind", text, "Leave those values out, or create a new disk.")
+        elif self.existing_disk and self._names_other_place(file):
+            text = f"Can't store {file.name} in another location, because an existing disk stays where it is."
+            yield Problem("no-home", text, "Leave the location out, and move the storage afterward.")
+
+    def _names_other_place(self, file: VirtualDisk) -> bool:
+        return bool(self.folder) or self.volume not in (None, file.volume) or self.lun not in (None, file.lun)
+
+    def _located_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         problems = [*self._own_problems(cluster), *self._guest_problems(cluster)]
         if blockers(tuple(problems)):
             return tuple(problems)
         machine = new_machine(cluster, self)
         problems += machine_problems(cluster, machine, will_start=self.then_start)
+        if self.existing_disk:
+            problems = [problem for problem in problems if problem.code != "file-exists"]
+        if file := self.starting_file(cluster):
+            problems += starting_file_problems(cluster, machine, file)
         problems += unknown_folder_warnings(cluster, machine.disks)
         if not blockers(tuple(problems)):
             problems += new_files_reserve_warnings(cluster, machine)
@@ -247,6 +302,12 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             yield Needs(FREE_MEMORY, nodes=(self.node,))
 
     def statements(self, cluster: Cluster) -> str:
+        name = self.image or self.existing_disk
+        if name and self.starting_file(cluster) is None:
+            return comment(missing_file_problem(cluster, self.node, name).message)
+        return self.located(cluster)._located_statements(cluster)
+
+    def _located_statements(self, cluster: Cluster) -> str:
         # The disk is made first: then the same command creates the VM in every release.
         name = quoted(self.name)
         host = on_host(cluster, self.node)
@@ -257,13 +318,10 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         create = f"New-VM -Name {name} -MemoryStartupBytes {self.startup_bytes} -Generation {self.generation}"
         if self.size_bytes and is_location_known:
             disk = new_machine(cluster, self).disks[0]
-            kind = "-Fixed" if self.is_fixed else "-Dynamic"
-            if self._needs_small_blocks:
-                kind += f" -BlockSizeBytes {LINUX_BLOCK_BYTES}"
-            size_bytes = whole_megabytes(self.size_bytes)
-            commands.append(f"New-VHD -Path {quoted(disk.path)} -SizeBytes {size_bytes} {kind} {host}")
+            if not self.existing_disk:
+                commands.append(f"New-VHD -Path {quoted(disk.path)} {self._disk_parameters(disk)} {host}")
             # The configuration is stored with the disk, because a node that takes over the VM needs both.
-            create += f" -Path {quoted(_root_of(folder_of(disk)))} -VHDPath {quoted(disk.path)}"
+            create += f" -Path {quoted(self._root_for(cluster, disk))} -VHDPath {quoted(disk.path)}"
         else:
             create += " -NoVHD"
             if self.volume is not None and is_location_known:
@@ -274,6 +332,23 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         if switch := switch_name(cluster, _adapter(cluster, self)):
             create += f" -SwitchName {quoted(switch)}"
         return with_folders_asked(cluster, steps(*commands, f"{create} {host}", *self._setup_commands(cluster)))
+
+    def _disk_parameters(self, disk: VirtualDisk) -> str:
+        """Return the parameters of New-VHD for the type and the size of its disk."""
+        if self.image:
+            return f"-Differencing -ParentPath {quoted(disk.parent)}"
+        kind = "-Fixed" if self.is_fixed else "-Dynamic"
+        if self._needs_small_blocks:
+            kind += f" -BlockSizeBytes {LINUX_BLOCK_BYTES}"
+        return f"-SizeBytes {whole_megabytes(self.size_bytes)} {kind}"
+
+    def _root_for(self, cluster: Cluster, disk: VirtualDisk) -> str:
+        """Return the folder in which `New-VM` creates the VM's own. Above an existing disk may be other storage."""
+        if not self.existing_disk:
+            return _root_of(folder_of(disk))
+        if disk.volume is not None:
+            return cluster.volumes[disk.volume].path
+        return _root_of(disk.path)
 
     def _setup_commands(self, cluster: Cluster) -> Iterator[str]:
         """Yield the commands that follow New-VM."""
@@ -310,11 +385,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             yield f"Turn on Dynamic Memory, from {memory.least_bytes // MIB:,} to {memory.most_bytes // MIB:,} MB."
         if has_generation_2(cluster.profile):
             yield f"Select generation {self.generation}."
-        if self.size_bytes:
-            kind = "fixed size" if self.is_fixed else "dynamically expanding"
-            yield f"Give it a {kind} disk of {format_bytes(self.size_bytes)} on {self._location_name(cluster)}."
-            if self._needs_small_blocks and is_2012(cluster):
-                yield f"Create that disk with New-VHD -BlockSizeBytes {LINUX_BLOCK_BYTES}, which suits Linux."
+        yield from self._manual_disk_steps(cluster)
         if self._secure_boot(cluster) and is_2016(cluster):
             yield "Select the Secure Boot template Microsoft UEFI Certificate Authority."
         elif self._secure_boot(cluster):
@@ -330,6 +401,18 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         if self.then_start:
             yield "Start it."
 
+    def _manual_disk_steps(self, cluster: Cluster) -> Iterator[str]:
+        file = self.starting_file(cluster)
+        if file is not None and self.existing_disk:
+            yield f"Give it the existing disk {file.path}."
+        elif file is not None:
+            yield f"Give it a differencing disk on {self._location_name(cluster)}, with the parent {file.path}."
+        elif self.size_bytes:
+            kind = "fixed size" if self.is_fixed else "dynamically expanding"
+            yield f"Give it a {kind} disk of {format_bytes(self.size_bytes)} on {self._location_name(cluster)}."
+            if self._needs_small_blocks and is_2012(cluster):
+                yield f"Create that disk with New-VHD -BlockSizeBytes {LINUX_BLOCK_BYTES}, which suits Linux."
+
     def _location_name(self, cluster: Cluster) -> str:
         if self.lun is not None:
             return lun_name(cluster, self.lun)
@@ -341,17 +424,20 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
 
     @property
     def place(self) -> StoragePlace:
-        """Return the storage that gets its files. A VM without a disk is clustered, so it isn't the node's own."""
+        """Return the storage that gets the files of a `located` request.
+
+        A VM without a disk is clustered, so it isn't the node's own.
+        """
         return StoragePlace(self.volume, self.lun, None if self.is_clustered else self.node)
 
     @property
     def is_clustered(self) -> bool:
-        """Return whether other nodes could host the VM. They can't if its disk is on its node's own storage."""
+        """Return whether other nodes could host the VM of a `located` request: not on its node's own storage."""
         return not self.size_bytes or self.volume is not None or self.lun is not None
 
     def gets_role(self, cluster: Cluster) -> bool:
         """Return whether the VM is added to the cluster. A standalone host has none to add it to."""
-        return self.is_clustered and not cluster.is_standalone
+        return self.located(cluster).is_clustered and not cluster.is_standalone
 
 
 def _root_of(folder: str) -> str:
@@ -367,6 +453,7 @@ def has_generation_2(profile: Profile) -> bool:
 
 def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
     """Return the VM as it will be, off."""
+    wish = wish.located(cluster)
     machine = VirtualMachine(
         id=next_id(cluster),
         name=wish.name,
@@ -422,21 +509,34 @@ def _adapter(cluster: Cluster, request: NewVm) -> NetworkAdapter:
 
 
 def _with_disk(cluster: Cluster, machine: VirtualMachine, request: NewVm) -> VirtualMachine:
+    file = request.starting_file(cluster)
+    if file is None:
+        disk = _new_disk(cluster, request)
+    elif request.image:
+        disk = on_image(_new_disk(cluster, request), file)
+    else:
+        disk = file
+    controller = Controller.IDE if request.generation == 1 else Controller.SCSI
+    disk = replace(disk, controller=controller, controller_number=0, controller_location=0)
+    local_parents = [parent for parent in parents_of(cluster, request.node, disk) if parent.local_node is not None]
+    local_files = tuple(LocalFile(FileUse.PARENT_DISK, parent.path, request.node) for parent in local_parents)
+    return replace(machine, disks=(disk,), local_files=local_files)
+
+
+def _new_disk(cluster: Cluster, request: NewVm) -> VirtualDisk:
     kind = DiskKind.FIXED if request.is_fixed else DiskKind.DYNAMIC
     folder = new_folder(cluster, request.place, request.name, entered=request.folder)
     file = f"{request.name}.{extension(cluster)}"
-    disk = VirtualDisk(
+    return VirtualDisk(
         name=file,
         size_bytes=request.size_bytes,
         kind=kind,
         file_bytes=max(first_file_bytes(kind, request.size_bytes), request.installed_bytes),
         path=f"{folder}\\{file}",
-        controller=Controller.IDE if request.generation == 1 else Controller.SCSI,
         volume=request.volume,
         lun=request.lun,
         local_node=request.place.local_node,
     )
-    return replace(machine, disks=(disk,))
 
 
 # Deleting

@@ -38,11 +38,11 @@ class Creation(ImportProcedure, frozen=True, kw_only=True, tag="new-vm"):
 
 @handles(NewVm)
 def create(world: World, request: NewVm) -> TaskId:
-    """Create a VM, and write its disk if it has a fixed size."""
+    """Create a VM, and write its disk if that is new and has a fixed size."""
     vm = registered(world, new_machine(world.cluster, request))
     task = record_updates.open_task(world, TaskKind.CREATE, vm, vm.owner, Phase.CREATING_DISKS)
     log_start(world, vm, task)
-    files = tuple(disk for disk in vm.disks if disk.kind is DiskKind.FIXED)
+    files = tuple(disk for disk in vm.disks if disk.kind is DiskKind.FIXED and not request.existing_disk)
     procedure = Creation(**procedure_fields(world, task, vm, vm.owner), files=files, then_start=request.then_start)
     world.procedures[task] = procedure
     write(world, procedure)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ntpath
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
@@ -16,7 +17,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
-from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
+from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
@@ -131,7 +132,13 @@ class NewVmJob(RequestJob):
         vm = self.vm
         if vm is None or (self.request is not None and not self.request.is_fixed):
             return []
-        return writing_views(self, places_of(self.cluster, vm.disks), written_bytes(vm), JobWords(tr("New disk")))
+        return writing_views(self, places_of(self.cluster, vm.disks), self._written_bytes(vm), JobWords(tr("New disk")))
+
+    def _written_bytes(self, vm: VirtualMachine) -> int:
+        """Return the size of the files that are created. An existing disk has its space already."""
+        if self.request is not None and self.request.existing_disk:
+            return 0
+        return sum(disk.file_bytes for disk in vm.disks)
 
     def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
         if self._start is not None:
@@ -149,7 +156,13 @@ class NewVmJob(RequestJob):
             yield tr("It will serve {count} clients.", count=vm.clients.connections)
         elif counts_clients(self.cluster, (vm.id,)):
             yield tr("It will have no clients.")
-        if request.size_bytes and not request.is_fixed:
+        if request.existing_disk:
+            yield tr("It will write to {file} itself.", file=vm.disks[0].name)
+        elif request.image:
+            image = ntpath.basename(request.image)
+            template = "Its disk holds only its changes to {image}, and can grow to {size}."
+            yield tr(template, image=image, size=format_bytes(request.size_bytes))
+        elif request.size_bytes and not request.is_fixed:
             template = "Its disk begins empty, and can grow to {size}."
             if request.installed_bytes:
                 template = "Its installed guest takes {used} of the disk, which can grow to {size}."
@@ -171,8 +184,8 @@ class NewVmJob(RequestJob):
         if self.created_vm is not None:
             memory_bytes = memory_file_bytes(self.cluster.profile, vm)
             done_share = self.parts[0].done_share
-        added_bytes = written_bytes(vm) + memory_bytes
-        max_bytes = vm.disks[0].size_bytes + memory_bytes
+        added_bytes = self._written_bytes(vm) + memory_bytes
+        max_bytes = added_bytes + vm.disks[0].size_bytes - vm.disks[0].file_bytes
         return self.place, SpaceChange(
             added_bytes, max_bytes, done_share=done_share, is_booked=self.created_vm is not None
         )

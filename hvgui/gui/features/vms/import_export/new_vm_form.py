@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.results.brief import Detail, Remark
@@ -25,6 +25,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes, format_percent, format_rate
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.import_export.starting_disks import NEW_DISK, starts_on_offer
 from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.model.migration import cpu_shares
@@ -38,6 +39,8 @@ from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.host_rating import TargetList, TargetRow, target_row
 from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
+from hvgui.requests.checks.new_vm_checks import needs_by_place
+from hvgui.requests.checks.starting_disk import is_old_format, vm_started_from
 from hvgui.requests.checks.volume_choice import VolumeOption, local_destination, volume_options
 from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
 from hvgui.requests.vms.new_vm_settings import minimum_of
@@ -92,6 +95,7 @@ class NewVmForm(JobForm):
             self.name,
             self.workload,
             FieldRow(self.memory, self.is_dynamic),
+            self.start,
             FieldRow(self.disk, self.vcpus),
             self.place,
             self.folder,
@@ -105,6 +109,9 @@ class NewVmForm(JobForm):
         self.system.changed.connect(self._propose_disk)
         self._proposed_generation = self.generation.value
         self.system.changed.connect(self._propose_generation)
+        self._new_disk_text = self.disk.control.text()
+        self._shown_start = NEW_DISK
+        self.start.changed.connect(self._follow_start)
         self.targets.target_chosen.connect(self._choose_target)
         for field in (self.memory, self.disk):
             field.control.setMinimumWidth(12 * self.fontMetrics().averageCharWidth())
@@ -143,17 +150,36 @@ class NewVmForm(JobForm):
         self.memory = memory_size("new vm memory", tr("&Memory"), memory_bytes, codes=("memory",))
         self.memory.control.setMinimumWidth(0)  # It shares its row.
         disk_bytes = _usual_disk_bytes(self.system.value)
-        self.disk = quantity("new vm disk", tr("&Disk"), disk_bytes, SIZE, empty=tr("No disk"), codes=("disk-size",))
+        self.start = choice(
+            "new vm source",
+            tr("St&art from"),
+            NEW_DISK,
+            starts_on_offer(cluster),
+            tip=tr("A differencing disk holds only this VM's changes, so that many VMs can share one image."),
+            codes=("no-such-disk", "is-parent", "parent-attached", "no-parent"),
+        )
+        self.disk = quantity(
+            "new vm disk",
+            tr("&Disk"),
+            disk_bytes,
+            SIZE,
+            empty=tr("No disk"),
+            codes=("disk-size",),
+            disabled_reason=self._why_no_size,
+        )
         yield
         self.volumes = VolumeChooser()
         self.volumes.offer(_storage_options(cluster, 0, self._target))
-        self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
+        self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._why_no_place)
         self.folder = FolderField(
             "new vm folder", tr("Fo&lder"), self.volumes, self._default_folder, tip=own_folder_tip()
         )
         yield
         self.is_fixed = check_box(
-            "new vm fixed", tr("&Fixed size (allocates all space first)"), False, disabled_reason=self._no_disk
+            "new vm fixed",
+            tr("&Fixed size (allocates all space first)"),
+            False,
+            disabled_reason=lambda: self._why_no_size() or self._no_disk(),
         )
         switches = {switch.name: switch.name for switch in every_switch(cluster)}
         self.network = choice(
@@ -169,10 +195,36 @@ class NewVmForm(JobForm):
         self.then_start = check_box("new vm start", tr("&Start the virtual machine when it is ready"), True)
 
     def _propose_generation(self) -> None:
-        """Follow the operating system, unless the user has selected another generation."""
+        """Follow the starting file and the operating system, unless the user has selected another generation."""
         if self.generation.value == self._proposed_generation:
-            self._proposed_generation = _generation_for(self.cluster, self.system.value)
+            self._proposed_generation = _generation_for(self.cluster, self.system.value, self._file)
             self.generation.value = self._proposed_generation
+
+    @property
+    def _file(self) -> VirtualDisk | None:
+        """The image or the existing disk that is selected."""
+        return self.start.value.file
+
+    def _follow_start(self) -> None:
+        """Show the size of the selected file, and propose what suits it."""
+        if self._shown_start == NEW_DISK:
+            self._new_disk_text = self.disk.control.text()
+        self._shown_start = self.start.value
+        file = self._file
+        if file is None:
+            self.disk.control.setText(self._new_disk_text)
+        else:
+            self.disk.value = file.size_bytes
+            self._propose_location(file)
+        self._propose_generation()
+        self.recheck()
+
+    def _propose_location(self, file: VirtualDisk) -> None:
+        if file.local_node is not None:
+            self._target = file.local_node
+            self.volumes.choose(_LOCAL_DISK)
+        elif file.lun is not None or self.start.value.takes_file:
+            self.volumes.choose(StoragePlace.chosen_for(file))
 
     def _propose_memory(self) -> None:
         """Follow the workload and the operating system, unless the user has entered another size."""
@@ -182,7 +234,7 @@ class NewVmForm(JobForm):
 
     def _propose_disk(self) -> None:
         """Follow the operating system, unless the user has entered another size."""
-        if not self.disk.why_unread() and self.disk.value == self._proposed_disk_bytes:
+        if self._file is None and not self.disk.why_unread() and self.disk.value == self._proposed_disk_bytes:
             self._proposed_disk_bytes = _usual_disk_bytes(self.system.value)
             self.disk.value = self._proposed_disk_bytes
 
@@ -190,9 +242,16 @@ class NewVmForm(JobForm):
         self._guid = str(uuid.uuid4())
         self.name.value = free_name(self.cluster)
 
+    def renew_choices(self) -> None:
+        self.start.offer(starts_on_offer(self.cluster))
+        if self.start.value != self._shown_start:
+            self._follow_start()
+
     def request(self) -> NewVm:
         """Return the request for the values in the dialog."""
-        home = self.place.value if self.disk.value else _LOCAL_DISK
+        start = self.start.value
+        home = _LOCAL_DISK if self._why_no_place() else self.place.value
+        path = "" if start.file is None else start.file.path
         return NewVm(
             name=self.name.value,
             guid=self._guid,
@@ -203,7 +262,7 @@ class NewVmForm(JobForm):
             system=self.system.value,
             switch=self.network.value,
             size_bytes=int(self.disk.value),
-            is_fixed=self.is_fixed.value and bool(self.disk.value),
+            is_fixed=self.is_fixed.value and bool(self.disk.value) and not path,
             volume=home.volume,
             lun=home.lun,
             then_start=self.then_start.value,
@@ -212,16 +271,18 @@ class NewVmForm(JobForm):
             dynamic_memory=self.is_dynamic.value,
             folder=self.folder.entered,
             installed_bytes=self._installed_bytes(),
+            image="" if start.takes_file else path,
+            existing_disk=path if start.takes_file else "",
         )
 
     def _installed_bytes(self) -> int:
         """On a real cluster, the script creates a blank disk, so its lab does too."""
-        if is_imported(self.cluster):
+        if is_imported(self.cluster) or self._file is not None:
             return 0
         return installed_bytes(int(self.disk.value))
 
     def _default_folder(self) -> str | None:
-        if self.disk.why_unread() or self._no_disk() or not self.place.value.is_local:
+        if self.disk.why_unread() or self._why_no_place() or not self.place.value.is_local:
             return None
         return new_root(self.cluster, StoragePlace(local_node=self._target))
 
@@ -231,7 +292,7 @@ class NewVmForm(JobForm):
     def rate_choices(self) -> Iterator[None]:
         vm = new_machine(self.cluster, replace(self.request(), volume=None, lun=None))
         memory_bytes = first_memory_file_bytes(self.cluster.profile, vm, will_start=self.then_start.value)
-        needed_bytes = written_bytes(vm) + memory_bytes
+        needed_bytes = sum(needs_by_place(self.cluster, vm).values()) + memory_bytes
         offered_node = self._target
         self.volumes.offer(_storage_options(self.cluster, needed_bytes, offered_node))
         hardware = replace(self.request(), name="", node=NodeId(0))
@@ -290,6 +351,16 @@ class NewVmForm(JobForm):
         self._target = node
         self.recheck()
 
+    def _why_no_size(self) -> str:
+        if self._file is None:
+            return ""
+        return tr("The disk has the size of {file}.", file=self._file.name)
+
+    def _why_no_place(self) -> str:
+        if self.start.value.takes_file:
+            return tr("An existing disk stays where it is.")
+        return self._no_disk()
+
     def _no_disk(self) -> str:
         try:
             return "" if self.disk.value else tr("The virtual machine has no disk.")
@@ -305,11 +376,6 @@ def _storage_options(cluster: Cluster, needed_bytes: int, node: NodeId | None) -
     local = local_destination(cluster, node)
     preferred = volume_options(cluster, needed_bytes, node, places=(*volumes, *free_luns, _LOCAL_DISK), local=local)
     return preferred + volume_options(cluster, needed_bytes, node, places=used_luns)
-
-
-def written_bytes(vm: VirtualMachine) -> int:
-    """Return the size of a new VM's files."""
-    return sum(disk.file_bytes for disk in vm.disks)
 
 
 def _load_text(vm: VirtualMachine) -> str:
@@ -337,8 +403,12 @@ def _why_no_dynamic_memory(cluster: Cluster) -> str:
     return tr("Windows Server {release} doesn't support Dynamic Memory.", release=cluster.profile.title)
 
 
-def _generation_for(cluster: Cluster, system: str) -> int:
-    """Return 2 if the release supports generation 2 and the guest can boot in it."""
+def _generation_for(cluster: Cluster, system: str, file: VirtualDisk | None = None) -> int:
+    """Return 2 if the release supports generation 2, and the guest can boot in it from its starting file."""
+    if file is not None and is_old_format(file):
+        return 1
+    if file is not None and (model := vm_started_from(cluster, file)):
+        return model.generation
     if has_generation_2(cluster.profile) and starts_with_uefi(Guest(system)):
         return 2
     return 1
