@@ -17,15 +17,17 @@ from hvgui.cluster.records.failover import ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import HeartbeatSettings
-from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, Volume
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.vm_settings import (
     Clients,
     CurveKind,
     DeviceKind,
+    FileUse,
     GuestMemory,
     HostDevice,
     Load,
     LoadCurve,
+    LocalFile,
     MemoryRegion,
     MemorySettings,
     NetworkAdapter,
@@ -44,7 +46,9 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid
 from hvgui.lab.scenarios.fields import with_given_fields
+from hvgui.lab.scenarios.images import find_image, read_image
 from hvgui.lab.scenarios.toml_tables import MAX_VMS, Table, find_matching, find_one, is_pattern, printable_name
+from hvgui.requests.checks.starting_disk import on_image
 from hvgui.requests.failover.resiliency import period_problems
 
 _PLAIN_FIELDS = (
@@ -71,6 +75,10 @@ _PLAIN_FIELDS = (
 _LOCAL_MACS = 0x02155D000000
 """Locally administered, so that a new VM's address isn't in any host's pool."""
 
+_VM_STORAGE = {"shared volume": "volume", "lun": "lun", "local": "local", "share": "share"}
+_IMAGE_STORAGE = {written: kind for written, kind in _VM_STORAGE.items() if kind != "lun"}
+_IMAGE_FOLDER = "Images"
+
 _PATTERNS = {pattern.value: pattern for pattern in WritePattern}
 
 Reader = Callable[[Table, ClusterRecord, VirtualMachine | None], object]
@@ -80,8 +88,11 @@ _HOUR_SECONDS = 3600.0
 
 
 def read_vms(root: Table, record: ClusterRecord, *, adding: bool, seed: int) -> ClusterRecord:
-    """Return the cluster with the scenario's VMs. `adding`: every table adds a VM."""
+    """Return the cluster with the scenario's images and VMs. `adding`: every table adds a VM."""
     builder = _VmBuilder(record, Random(f"new VMs {seed}"))
+    for table in root.tables("image"):
+        builder.add_image(table)
+        table.close()
     tables = root.tables("vm")
     count = len(record.vms) + sum(bool(adding or table.flag("new")) for table in tables)
     most = max(len(record.vms), MAX_VMS)
@@ -109,6 +120,7 @@ class _VmBuilder:
         self._before = {vm.id: vm for vm in record.vms}
         self._cluster = ClusterBuilder(record)
         self._names = {vm.name.casefold() for vm in record.vms}
+        self._detached = list(record.detached_disks)
 
     def record(self) -> ClusterRecord:
         """Return the cluster with everything that was read.
@@ -119,7 +131,7 @@ class _VmBuilder:
         files = memory_files(self._record.profile, vms)
         files.subtract(memory_files(self._record.profile, self._before.values()))
         volumes = tuple(self._with_memory_files(volume, files[volume.id]) for volume in self._cluster.volumes)
-        return msgspec.structs.replace(self._cluster.record(), vms=vms, volumes=volumes)
+        return replace(self._cluster.record(), vms=vms, volumes=volumes, detached_disks=tuple(self._detached))
 
     @staticmethod
     def _with_memory_files(volume: Volume, more_bytes: int) -> Volume:
@@ -133,6 +145,21 @@ class _VmBuilder:
         for vm in find_matching(table, "name", name, "VM", tuple(self._cluster.vms.values())):
             self._cluster.vms[vm.id] = self._with_settings(table, vm)
 
+    def add_image(self, table: Table) -> None:
+        """Add a base image, as a file that no VM has."""
+        image = read_image(table, self._record.profile)
+        storage = table.choice("storage", _IMAGE_STORAGE) or "volume"
+        if storage == "local":
+            owner = find_one(table, "node", table.needed("node", table.text("node")), "node", self._nodes)
+        elif self._nodes:
+            owner = self._nodes[0]
+        else:
+            raise table.error("the cluster has no nodes. Add a [[node]].")
+        image = self._stored(table, image, _IMAGE_FOLDER, owner, storage)
+        if any(other.key == image.key for other in self._detached):
+            raise table.error(f"the file {image.path} already exists. Use another name.", "name")
+        self._detached.append(DetachedDisk(image))
+
     def add(self, table: Table, name: str) -> None:
         """Add a new VM with one disk."""
         if not name.strip() or is_pattern(name):
@@ -143,6 +170,10 @@ class _VmBuilder:
         number = VmId(max(self._cluster.vms, default=-1) + 1)
         owner = find_one(table, "node", table.needed("node", table.text("node")), "node", self._nodes)
         memory = read_memory(table, None)
+        image = find_image(table, owner, self._detached, self._cluster.vms.values())
+        local_files = []
+        if image is not None and image.local_node is not None:
+            local_files.append(LocalFile(FileUse.PARENT_DISK, image.path, owner.id))
         blank = VirtualMachine(
             id=number,
             name=name,
@@ -151,7 +182,8 @@ class _VmBuilder:
             state=VmState.RUNNING,
             vcpus=1,
             memory=memory,
-            disks=(self._new_disk(table, name, owner, memory.settings.most_bytes),),
+            disks=(self._new_disk(table, name, owner, memory.settings.most_bytes, image),),
+            local_files=tuple(local_files),
             adapters=self._new_adapters(number),
             guest=usual_guest(self._record.profile),
         )
@@ -199,11 +231,20 @@ class _VmBuilder:
         network_id = None if first is None else first.id
         return (NetworkAdapter("Network Adapter", mac_text(_LOCAL_MACS + number), network_id),)
 
-    def _new_disk(self, table: Table, name: str, owner: Node, memory_bytes: int) -> VirtualDisk:
+    def _new_disk(
+        self, table: Table, name: str, owner: Node, memory_bytes: int, image: VirtualDisk | None
+    ) -> VirtualDisk:
         size = table.size("disk") or 40 * GIB
-        storage_kinds = {"shared volume": "volume", "lun": "lun", "local": "local", "share": "share"}
-        storage = table.choice("storage", storage_kinds) or "volume"
+        storage = table.choice("storage", _VM_STORAGE) or "volume"
         disk = VirtualDisk(f"{name}.vhd", size, DiskKind.FIXED, size)
+        if image is not None:
+            disk = on_image(disk, image)
+        return self._stored(table, disk, name, owner, storage, memory_bytes)
+
+    def _stored(
+        self, table: Table, disk: VirtualDisk, name: str, owner: Node, storage: str, memory_bytes: int = 0
+    ) -> VirtualDisk:
+        """Return the disk in a folder of this name, on the storage that the table asks for."""
         if storage == "local":
             if table.has("san"):
                 raise table.error("a local disk isn't on a SAN. Remove 'san', or use another 'storage'.", "san")
@@ -213,14 +254,14 @@ class _VmBuilder:
         san = self._read_san(table)
         if storage == "lun":
             lun = self._cluster.add_lun(
-                f"LUN-{name}", size + memory_bytes, LunUse.VM, owner.id, self._san_or_first(san)
+                f"LUN-{name}", disk.size_bytes + memory_bytes, LunUse.VM, owner.id, self._san_or_first(san)
             )
             return msgspec.structs.replace(disk, path=f"E:\\{name}\\{disk.name}", lun=lun)
         if storage == "volume" and (named := table.text("volume")) is not None:
             volume = find_one(table, "volume", named, "Cluster Shared Volume", self._cluster.volumes).id
         else:
             volume = self._find_or_add_volume(owner, san, is_share=storage == "share")
-        self._cluster.volumes[volume] = self._with_disk(self._cluster.volumes[volume], size)
+        self._cluster.volumes[volume] = self._with_disk(self._cluster.volumes[volume], disk.file_bytes)
         path = f"{self._cluster.volumes[volume].path}\\{name}\\{disk.name}"
         return msgspec.structs.replace(disk, path=path, volume=volume)
 
