@@ -231,6 +231,16 @@ def _is_test_server(vm: VirtualMachine) -> bool:
     return vm.name.startswith("TEST")
 
 
+def _ready_for_builds(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let the build servers keep their startup memory. Otherwise, they would be short of it whenever a build begins."""
+
+    def ready(vm: VirtualMachine) -> VirtualMachine:
+        settings = replace(vm.memory.settings, minimum_bytes=vm.memory.settings.startup_bytes)
+        return replace(vm, memory=replace(vm.memory, settings=settings))
+
+    return replace(record, vms=tuple(ready(vm) if vm.name.startswith("BUILD") else vm for vm in record.vms))
+
+
 def _on_a_working_day(record: ClusterRecord, random: Random) -> ClusterRecord:
     """Begin on a weekday, with a history that ends there."""
     return replace(record, first_day=_WORKING_DAY.isoformat(), readings=made_up_history(record, _WORKING_DAY, random))
@@ -274,7 +284,7 @@ EDITIONS = {
     ),
     "medium-business-6": SampleEdition(
         "todays-business",
-        (_in_generation_2, _with_image_for_tests, _on_a_working_day),
+        (_in_generation_2, _with_image_for_tests, _ready_for_builds, _on_a_working_day),
         warm_up_seconds=300,
         builds_on="medium-business-5",
         opening_second=MORNING_SECONDS,
