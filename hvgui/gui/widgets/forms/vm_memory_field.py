@@ -83,6 +83,13 @@ class VmMemoryField(QuantityField):
             raise ValueError(self.question.text)
         return super().whole_text
 
+    def focusNextPrevChild(self, is_forward: bool, /) -> bool:
+        """Let Tab lead to an open question, although another field may stand beside this one."""
+        if is_forward and self.question.isVisible():
+            self.question.megabytes.setFocus(Qt.FocusReason.TabFocusReason)
+            return True
+        return super().focusNextPrevChild(is_forward)
+
     def _update_hint(self) -> None:
         self.question.ask_about(likely_megabytes(self.text()))
         super()._update_hint()
