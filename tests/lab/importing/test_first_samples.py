@@ -5,13 +5,20 @@ from __future__ import annotations
 import pytest
 
 from hvgui import Lab
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.rules.storage.base_images import vms_on_image
+from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.score import usual_loads
-from hvgui.exchange.building.sample_editions import newest_edition
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.run import advance_to
+from hvgui.engine.state.world import Recorder
+from hvgui.exchange.building.sample_editions import newest_edition, opening_second
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.model.looks.memory_shortage import starving_vms
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import first_look
 
@@ -67,6 +74,29 @@ def test_first_sample_works_by_day_and_runs_its_batch_jobs_at_night() -> None:
     assert 13 <= min(peak_hours(newest, "RDS")) < max(peak_hours(newest, "RDS")) <= 15
     assert 1 <= min(peak_hours(newest, "BATCH")) < max(peak_hours(newest, "BATCH")) <= 3
     assert max(peak_hours("medium-business-4", "RDS")) <= 6, "a released edition keeps its results"
+
+
+def test_first_sample_is_mostly_generation_2_on_a_weekday_with_an_image() -> None:
+    name = newest_edition("todays-business")
+    cluster = Cluster(sample(name))
+    (image,) = (detached.disk for detached in cluster.detached_disks.values())
+    test_servers = {vm.id for vm in cluster.vms.values() if vm.name.startswith("TEST")}
+    assert set(vms_on_image(cluster, image)) == test_servers
+    assert {vm.id for vm in cluster.vms.values() if vm.generation == 1} == test_servers
+    assert cluster.calendar.weekday(0) == "Tuesday"
+    # The image has 24 GB, each of the twelve disks 6 GB, and each of the ten running VMs a memory file of 8 GB.
+    assert cluster.volumes[image.volume].used_bytes == (24 + 12 * 6 + 10 * 8) * GIB
+    released = sample("medium-business-5")
+    assert ({vm.generation for vm in released.vms}, released.detached_disks) == ({1}, ())
+
+
+@pytest.mark.thorough
+def test_no_tile_of_the_first_sample_is_hatched_in_its_first_hour() -> None:
+    name = newest_edition("todays-business")
+    world = new_world(sample(name), 1, at_second=opening_second(name))
+    for second in range(5, 3600, 5):
+        advance_to(world, nanoseconds(opening_second(name) + second), Recorder())
+        assert starving_vms(world.cluster, metrics_sample(world)) == set(), second
 
 
 def test_balance_proposes_moves_only_if_they_matter() -> None:
