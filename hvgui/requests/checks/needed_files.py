@@ -9,6 +9,7 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import vms_on_image
 from hvgui.cluster.rules.storage.file_users import other_users, real_path, vms_built_on
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
@@ -63,15 +64,20 @@ def _vms_with_unread_files(cluster: Cluster) -> list[VmId]:
 
 def written_parent_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Warn before a VM starts whose disk is the parent of another VM's, as that of a template may be."""
-    if not is_imported(cluster):
-        return
     for disk in vm.disks:
-        children = vms_built_on(cluster, real_path(vm, disk))
-        children = [child for child in children if child.id != vm.id and disk.local_node in (None, child.owner)]
-        if children:
+        if children := _children_of(cluster, vm, disk):
             names = user_names(cluster, children, vm)
             text = f"Starting {vm.name} damages the disks of {names}, which have {disk.name} as their parent."
             yield warning(WRITES_TO_PARENT, text, "Leave it off, and start a copy of it.")
+
+
+def _children_of(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> list[VirtualMachine]:
+    """Return the other VMs that build on a disk. What was read can name it in a way that the records don't."""
+    children = set(vms_on_image(cluster, disk))
+    if is_imported(cluster):
+        read = vms_built_on(cluster, real_path(vm, disk))
+        children.update(child.id for child in read if disk.local_node in (None, child.owner))
+    return [cluster.vms[child] for child in sorted(children - {vm.id})]
 
 
 def user_names(cluster: Cluster, users: Sequence[VirtualMachine], vm: VirtualMachine | None) -> str:

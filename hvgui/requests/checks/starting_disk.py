@@ -9,12 +9,13 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.storage.file_users import comparable_path, disk_files, other_users
+from hvgui.cluster.rules.storage.base_images import images_of, is_base_image, parents_of, vms_on_image
+from hvgui.cluster.rules.storage.file_users import comparable_path, disk_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.vms.guests import bus_order
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import one_line
-from hvgui.requests.checks.disk_plan import attached_files, attaching_problem, first_file_bytes, home_name
+from hvgui.requests.checks.disk_plan import attaching_problem, first_file_bytes, home_name
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name
 
@@ -50,20 +51,25 @@ def missing_file_problem(cluster: Cluster, node: NodeId, name: str) -> Problem:
     return Problem("no-such-disk", f"The detached disk {shown} wasn't found.", "Select another disk.")
 
 
+def has_children(cluster: Cluster, file: VirtualDisk) -> bool:
+    """Return whether the disk of a VM or a detached disk builds on a file."""
+    path = file.path.lower()
+    detached_parents = (other.disk.parent.lower() for other in cluster.detached_disks.values())
+    return is_base_image(cluster, file) or path in detached_parents
+
+
 def is_image(cluster: Cluster, detached: DetachedDisk) -> bool:
     """Return whether a file is there for others to build on: no VM has had it, or a disk depends on it."""
-    if not detached.last_vm or other_users(cluster, detached.key, None):
-        return True
-    path = detached.disk.path.lower()
-    return any(other.disk.parent.lower() == path for other in cluster.detached_disks.values())
+    return not detached.last_vm or has_children(cluster, detached.disk)
 
 
 def vm_started_from(cluster: Cluster, file: VirtualDisk) -> VirtualMachine | None:
-    """Return a VM whose system disk builds on a file. Its generation and its guest suit that file."""
-    for vm in other_users(cluster, file.key, None):
-        system_slot = min((disk.slot for disk in vm.disks), key=bus_order, default=None)
-        parents = (disk.parent for disk in disk_files(vm) if disk.slot == system_slot)
-        if comparable_path(file.path) in map(comparable_path, parents):
+    """Return a VM whose system disk builds on a file or on its parent. Its generation suits that file."""
+    parent = cluster.detached_disks.get((file.local_node, file.parent.lower()))
+    image = file if parent is None else parent.disk
+    for vm in map(cluster.vms.__getitem__, vms_on_image(cluster, image)):
+        system_disk = min(vm.disks, key=lambda disk: bus_order(disk.slot), default=None)
+        if system_disk is not None and image in parents_of(cluster, vm, system_disk):
             return vm
     return None
 
@@ -91,12 +97,8 @@ def on_image(disk: VirtualDisk, image: VirtualDisk) -> VirtualDisk:
 
 def starting_file_problems(cluster: Cluster, machine: VirtualMachine, file: VirtualDisk) -> Iterator[Problem]:
     """Check that a planned VM can boot from a file, which is either its disk or the parent of that."""
-    if machine.disks[0].key == file.key:
-        if problem := attaching_problem(cluster, file):
-            yield problem
-    elif file.key in attached_files(cluster):
-        text = f"Can't use {file.path} as a parent disk because a virtual machine is writing to it."
-        yield Problem("parent-attached", text, "Select another image.")
+    if machine.disks[0].key == file.key and (problem := attaching_problem(cluster, file)):
+        yield problem
     yield from _boot_problems(cluster, machine, file)
     yield from _parent_problems(cluster, machine)
 
@@ -109,13 +111,13 @@ def _boot_problems(cluster: Cluster, machine: VirtualMachine, file: VirtualDisk)
         text = f"A generation 2 virtual machine can't start from {file.name}, because it isn't a VHDX file."
         yield Problem("generation", text, "Select generation 1.")
     elif model is not None and model.generation != machine.generation:
-        text = f"{machine.name} may not boot, because {model.name} starts from {file.name} in generation"
+        text = f"{machine.name} may not boot, because {model.name} starts from the same image in generation"
         yield warning("other-generation", f"{text} {model.generation}.", f"Select generation {model.generation}.")
 
 
 def _parent_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
     disk = machine.disks[0]
-    for parent in parents_of(cluster, machine.owner, disk) or _parent_on_other_node(cluster, disk):
+    for parent in images_of(cluster, machine):
         if _home_of(parent) == _home_of(disk):
             continue  # It's checked with the disk.
         place = home_name(cluster, parent.volume, parent.lun)
@@ -128,24 +130,6 @@ def _parent_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Prob
         elif parent.volume is None and machine.highly_available:
             text = f"{machine.name} can't migrate or fail over, because {parent.name} is on {place}."
             yield warning("local-disk", text, "Select an image on a Cluster Shared Volume.")
-
-
-def parents_of(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> list[VirtualDisk]:
-    """TEMP"""
-    detached = cluster.detached_disks
-    parents = []
-    for _ in detached:
-        below = detached.get((node, disk.parent.lower())) or detached.get((None, disk.parent.lower()))
-        if not disk.parent or below is None:
-            break
-        disk = below.disk
-        parents.append(disk)
-    return parents
-
-
-def _parent_on_other_node(cluster: Cluster, disk: VirtualDisk) -> list[VirtualDisk]:
-    files = [detached.disk for (_, path), detached in cluster.detached_disks.items() if path == disk.parent.lower()]
-    return files[:1]
 
 
 def _home_of(disk: VirtualDisk) -> tuple[int | None, ...]:

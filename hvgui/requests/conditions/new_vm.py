@@ -109,7 +109,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
             "The disk or image that it starts from exists, and no other disk is damaged",
             Handling.REFUSES,
             "Select another disk, or a differencing disk on it.",
-            codes=("no-such-disk", "is-parent", "parent-attached", "no-parent", "kind"),
+            codes=("no-such-disk", "is-parent", "no-parent", "kind"),
             applies=_starts_from_file,
         ),
     ),

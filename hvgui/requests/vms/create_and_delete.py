@@ -32,6 +32,7 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.legacy_engine_rules import new_linux_lacks_drivers
 from hvgui.cluster.rules.network.switches import connected, joined_to_switch, switch_name
+from hvgui.cluster.rules.storage.base_images import images_of
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.new_files import clustered_folder, new_folder
 from hvgui.cluster.rules.storage.storage_access import others_with
@@ -66,7 +67,6 @@ from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.starting_disk import (
     missing_file_problem,
     on_image,
-    parents_of,
     starting_file,
     starting_file_problems,
 )
@@ -518,9 +518,10 @@ def _with_disk(cluster: Cluster, machine: VirtualMachine, request: NewVm) -> Vir
         disk = file
     controller = Controller.IDE if request.generation == 1 else Controller.SCSI
     disk = replace(disk, controller=controller, controller_number=0, controller_location=0)
-    local_parents = [parent for parent in parents_of(cluster, request.node, disk) if parent.local_node is not None]
-    local_files = tuple(LocalFile(FileUse.PARENT_DISK, parent.path, request.node) for parent in local_parents)
-    return replace(machine, disks=(disk,), local_files=local_files)
+    machine = replace(machine, disks=(disk,))
+    local_images = [image for image in images_of(cluster, machine) if image.local_node is not None]
+    local_files = tuple(LocalFile(FileUse.PARENT_DISK, image.path, request.node) for image in local_images)
+    return replace(machine, local_files=local_files)
 
 
 def _new_disk(cluster: Cluster, request: NewVm) -> VirtualDisk:

@@ -511,6 +511,21 @@ def test_no_file_is_deleted_that_the_rehearsal_did_not_show(request_: Request, f
     assert (run.code, run.commands) == (1, [])
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("start_from", "first", "is_created"),
+    [
+        ("image", f"$Real.parents[$Real.vms[3].drives[0].file] = '{LOOSE}'", True),
+        ("image", f"$Real.vms[1].drives[1].file = '{LOOSE}'", False),
+        ("existing_disk", f"$Real.parents[$Real.vms[3].drives[0].file] = '{LOOSE}'", False),
+    ],
+    ids=["image of another VM", "image that a VM writes to", "disk that has become an image"],
+)
+def test_new_vm_damages_no_other_disk(start_from: str, first: str, is_created: bool, real: MockCluster) -> None:
+    run = start(real, lab(NewVm("New", ID, NODE2, volume=VOLUME1, **{start_from: LOOSE})), first)
+    assert (run.code == 0, bool(run.commands)) == (is_created, is_created)
+
+
 @pytest.mark.parametrize("copies", [True, False], ids=["copy", "in place"])
 def test_import_never_takes_the_id_of_a_vm_on_another_node(copies: bool, real: MockCluster) -> None:
     imported = replace(machine(7, "Imported", 1, VmState.OFF, is_clustered=False), guid=ID)

@@ -66,6 +66,8 @@ _OFF_VM = record_of().vms[OFF]
 _SLOT = (Controller.SCSI, 0, 5)
 _DISK = NewDisk(DiskKind.DYNAMIC, "more", GIB, volume=VOLUME1)
 _CHILD = NewDisk(DiskKind.DIFFERENCING, "child", volume=VOLUME1, parent=LOOSE)
+_ON_IMAGE = NewVm("SHOP", IMPORTED.guid, NODE1, volume=VOLUME1, image=LOOSE)
+_ON_DISK = NewVm("SHOP", IMPORTED.guid, NODE1, existing_disk=LOOSE)
 _SECOND_LUN = (CreateLun(SAN, "SECOND", 100 * GIB),)
 _SECOND_FILE = (RemoveDisk(OFF, _OFF_VM.disks[1].slot),)
 _REPLICATED = with_vm(RUNS, protection=VmProtection(Replication(ReplicationRole.PRIMARY)))
@@ -118,6 +120,8 @@ PAIRS: dict[str, tuple[Case, Request]] = {
         Case(AddDisks(RUNS, (ExistingDisk((None, LOOSE.lower())),)), _SECOND_FILE),
         AddDisks(RUNS, (ExistingDisk(_OFF_VM.disks[1].key),)),
     ),
+    "NewVm.image": (Case(_ON_IMAGE, _SECOND_FILE), replace(_ON_IMAGE, image=_OFF_VM.disks[1].path)),
+    "NewVm.existing_disk": (Case(_ON_DISK, _SECOND_FILE), replace(_ON_DISK, existing_disk=_OFF_VM.disks[1].path)),
     "ImportVm.machine.state": (
         Case(ImportVm(IMPORTED)),
         ImportVm(replace(IMPORTED, state=VmState.SAVED, saved_bytes=GIB)),

@@ -264,6 +264,8 @@ CASES = (
     Case(MoveStorage(ALONE, to=NODE2)),
     Case(NewVm("New [1]", NEW_ID, NODE2, vcpus=2, size_bytes=GIB, volume=VOLUME2, then_start=True, switch="Clients")),
     Case(NewVm("Dynamic", NEW_ID, NODE2, size_bytes=GIB, volume=VOLUME2, dynamic_memory=True)),
+    Case(NewVm("Child", NEW_ID, NODE2, volume=VOLUME2, image=LOOSE, then_start=True)),
+    Case(NewVm("Heir", NEW_ID, NODE2, existing_disk=LOOSE)),
     Case(NewVm("New", NEW_ID, NODE2, generation=2, size_bytes=GIB, iso="\\\\files\\iso\\setup.iso")),
     Case(
         CloneVm(OFF, "Copy [1]", NEW_ID, to=NODE1, connect_anyway=False), (SetOwners(OFF, (NODE1,)), TakeSnapshot(OFF))

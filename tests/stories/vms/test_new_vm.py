@@ -11,6 +11,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
@@ -90,6 +91,43 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     page.system.value = "Linux"
     assert page.generation.value == 1
     page.window().close()
+
+
+@pytest.mark.thorough
+def test_form_follows_the_disk_that_the_vm_starts_from(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+) -> None:
+    record = sample("medium-business-6")
+    *kept, deleted = record.vms
+    left = DetachedDisk(deleted.disks[0], deleted.name)
+    app = furnished(replace(record, vms=tuple(kept), detached_disks=(left, *record.detached_disks)))
+    user = Newcomer(qtbot, app)
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmForm)
+    assert [(choice.title, bool(choice.reason)) for choice in page.start.control.choices] == [
+        ("A new disk", False),
+        ("Differencing disk on Base2022.vhdx", False),
+        ("Existing disk Base2022.vhdx", True),
+        ("Existing disk TEST12.vhdx", False),
+        ("Differencing disk on TEST12.vhdx", False),
+    ]
+    user.types("Disk", "80")
+    user.chooses("Start from", "Differencing disk on Base2022")
+    assert (page.disk.value, page.disk.isEnabled(), page.generation.value) == (60 * GIB, False, 1)
+    user.chooses("Start from", "A new disk")
+    assert (page.disk.value, page.disk.isEnabled(), page.generation.value) == (80 * GIB, True, 2)
+
+    page.start.control.setCurrentIndex(3)
+    assert (page.place.isEnabled(), page.generation.value) == (False, 1)
+    dialog = page.window()
+    user.reads_forecast(dialog)
+    assert dialog.answer.brief.rating is Rating.GOOD
+    user.presses("Create")
+    user.skips_to_end_of(dialog)
+    assert user.vm("VM01").disks[0].path == left.disk.path
+    user.presses("Create another")
+    user.until(lambda: not page.draft.obstacle and not page.draft.is_checking)
+    assert (page.start.control.currentText(), page.start.control.count()) == ("A new disk", 3)
 
 
 @pytest.mark.thorough

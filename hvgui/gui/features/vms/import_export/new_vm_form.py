@@ -141,7 +141,7 @@ class NewVmForm(JobForm):
             "new vm generation",
             tr("G&eneration"),
             _generation_for(cluster, self.system.value),
-            {1: tr("Generation 1: supported by all platforms"), 2: tr("Generation 2: UEFI, starts from SCSI")},
+            {1: tr("Generation 1 (BIOS)"), 2: tr("Generation 2 (UEFI)")},
             shown=lambda: has_generation_2(cluster.profile),
         )
         limits = cluster.profile.limits
@@ -156,7 +156,7 @@ class NewVmForm(JobForm):
             NEW_DISK,
             starts_on_offer(cluster),
             tip=tr("A differencing disk holds only this VM's changes, so that many VMs can share one image."),
-            codes=("no-such-disk", "is-parent", "parent-attached", "no-parent"),
+            codes=("no-such-disk", "is-parent", "no-parent"),
         )
         self.disk = quantity(
             "new vm disk",

@@ -6,13 +6,14 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
-from hvgui.requests.checks.disk_plan import attaching_problem
-from hvgui.requests.checks.starting_disk import is_image
+from hvgui.requests.checks.starting_disk import has_children, is_image
 from hvgui.requests.core.request import node_name
 
 
@@ -50,9 +51,10 @@ def _uses_of(cluster: Cluster, file: VirtualDisk, title: str, *, is_an_image: bo
     if not is_an_image:
         yield from (itself, child)
         return
-    problem = attaching_problem(cluster, file)
     yield child
-    yield Choice(itself.value, itself.title, reason="" if problem is None else problem.message)
+    if has_children(cluster, file):
+        itself = replace(itself, reason=tr("Other disks build on {file}. Writing to it would damage them.", file=title))
+    yield itself
 
 
 def _whole_name(cluster: Cluster, file: VirtualDisk) -> str:
