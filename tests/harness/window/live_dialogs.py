@@ -16,8 +16,8 @@ from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.user_actions import select_object
 
 
-def right_click(qtbot, app, ref, entry):
-    """Right-click an object in the tree of a 1280x800 window, and click an entry at the top level of its menu."""
+def right_click(qtbot, app, ref, *entries):
+    """Right-click an object in the tree of a 1280x800 window, and click an entry of its menu, or one in a submenu."""
     app.window.resize(1280, 772)
     select_object(app, ref)
     tree = app.window.findChild(Tree)
@@ -26,6 +26,15 @@ def right_click(qtbot, app, ref, entry):
     event = QContextMenuEvent(QContextMenuEvent.Reason.Mouse, place, tree.viewport().mapToGlobal(place))
     QApplication.sendEvent(tree.viewport(), event)
     (menu,) = (one for one in app.window.findChildren(QMenu) if one.isVisible())
+    *submenus, entry = entries
+    for title in submenus:
+        _click_entry(qtbot, menu, title)
+        qtbot.keyClick(menu, Qt.Key.Key_Right)  # A click would open it after a delay.
+        menu = QApplication.activePopupWidget()
+    _click_entry(qtbot, menu, entry)
+
+
+def _click_entry(qtbot, menu, entry):
     actions = [one for one in menu.actions() if without_mnemonic(one.text()).partition("\t")[0] == entry]
     assert len(actions) == 1, [one.text() for one in menu.actions()]
     assert actions[0].isEnabled(), actions[0].toolTip()

@@ -16,9 +16,10 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.widgets.graph_dialog import GraphDialog
 from hvgui.lab.forecasts.preview import Preview
 from tests.harness.window.live_dialogs import assert_moves, right_click
 
@@ -89,6 +90,10 @@ class Newcomer:
         """Right-click a VM in the tree, and click an entry of its menu."""
         right_click(self.qtbot, self.app, vm_ref(self.vm(vm).id), entry)
 
+    def picks_from_menu(self, ref: Ref, *entries: str) -> None:
+        """Right-click any object in the tree, and click an entry, or a submenu and one of its entries."""
+        right_click(self.qtbot, self.app, ref, *entries)
+
     def types(self, label: str, text: str) -> None:
         """Replace the text in the field with this label."""
         field = self._labeled(QLineEdit, label)
@@ -110,13 +115,23 @@ class Newcomer:
         place = listing.visualItemRect(item).center()
         self.qtbot.mouseClick(listing.viewport(), Qt.MouseButton.LeftButton, pos=place)
 
+    def chooses(self, label: str, beginning: str) -> None:
+        """Go down the list or the drop-down list with this label, to the entry that begins with these words."""
+        control = self._labeled(QWidget, label)
+        model = control.model()
+        texts = [model.index(row, 0).data() for row in range(model.rowCount())]
+        (wanted_row,) = (row for row, text in enumerate(texts) if text.startswith(beginning))
+        self.qtbot.keyClick(control, Qt.Key.Key_Home)
+        for _ in range(wanted_row):
+            self.qtbot.keyClick(control, Qt.Key.Key_Down)
+
     def presses(self, label: str) -> None:
         """Click the button with this label."""
         self.qtbot.mouseClick(self._labeled(QAbstractButton, label), Qt.MouseButton.LeftButton)
 
     def _labeled(self, kind: type[W], label: str) -> W:
-        """Wait until the open job has a visible and enabled control with this label."""
-        dialog = self.sees(JobDialog)
+        """Wait until the open dialog has a visible and enabled control with this label."""
+        dialog = self.sees(GraphDialog)
 
         def controls() -> dict[str, W]:
             usable = (control for control in dialog.findChildren(kind) if control.isVisible() and control.isEnabled())
