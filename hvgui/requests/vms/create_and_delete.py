@@ -152,7 +152,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         return tuple(self._choice_problems(cluster)) or self.located(cluster)._located_problems(cluster)
 
     def starting_file(self, cluster: Cluster) -> VirtualDisk | None:
-        """Return its image or its existing disk. None: it has neither, or that file wasn't found."""
+        """Return the VM's image or existing disk. None: it has neither, or that file wasn't found."""
         name = self.image or self.existing_disk
         return starting_file(cluster, self.node, name) if name else None
 
