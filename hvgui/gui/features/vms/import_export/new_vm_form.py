@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import uuid
 from collections.abc import Iterator
+from contextlib import suppress
 
 from msgspec.structs import replace
 
@@ -109,7 +110,7 @@ class NewVmForm(JobForm):
         self.system.changed.connect(self._propose_disk)
         self._proposed_generation = self.generation.value
         self.system.changed.connect(self._propose_generation)
-        self._new_disk_text = self.disk.control.text()
+        self._new_disk_bytes = self.disk.value
         self._shown_start = NEW_DISK
         self.start.changed.connect(self._follow_start)
         self.targets.target_chosen.connect(self._choose_target)
@@ -208,11 +209,12 @@ class NewVmForm(JobForm):
     def _follow_start(self) -> None:
         """Show the size of the selected file, and propose what suits it."""
         if self._shown_start == NEW_DISK:
-            self._new_disk_text = self.disk.control.text()
+            with suppress(ValueError):  # A size that can't be read isn't worth keeping.
+                self._new_disk_bytes = self.disk.value
         self._shown_start = self.start.value
         file = self._file
         if file is None:
-            self.disk.control.setText(self._new_disk_text)
+            self.disk.value = self._new_disk_bytes
         else:
             self.disk.value = file.size_bytes
             self._propose_location(file)
