@@ -32,6 +32,8 @@ from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.table_model import Column, Number, TableKind, quiet
 from hvgui.requests.core.problems import vm_names
 
+_MAX_VMS_IN_TIP = 30
+
 
 def storage_place_at(cluster: Cluster, ref: Ref) -> StoragePlace:
     """Return where the files of a volume, LUN or drive are. Those of a LUN with a volume are on that volume."""
@@ -122,11 +124,15 @@ def _owner(view: ClusterView, row: StoredFiles) -> str | None:
     return node_name(view.cluster, row.vm.owner)
 
 
-def _file_names(view: ClusterView, row: StoredFiles) -> str:
+def _file_names(view: ClusterView, row: StoredFiles, most_vms: int = 3) -> str:
     if not row.is_image:
         return row.file_names
-    users = vm_names(view.cluster, vms_on_image(view.cluster, row.disks[0]))
-    return tr("Used by {vms} ({path})", vms=users, path=row.file_names)
+    users = vm_names(view.cluster, vms_on_image(view.cluster, row.disks[0]), most_vms)
+    return tr("Used by {vms}", vms=users)
+
+
+def _file_names_tip(view: ClusterView, row: StoredFiles) -> str:
+    return _file_names(view, row, _MAX_VMS_IN_TIP)
 
 
 def _are_files_assumed(view: ClusterView, row: StoredFiles) -> bool:
@@ -193,7 +199,7 @@ STORED_FILE_TABLE = TableKind(
             format_bytes,
             is_assumed=_is_growth_assumed,
         ),
-        Column("files", "Files", _file_names, 24, tint=quiet),
+        Column("files", "Files", _file_names, 24, tint=quiet, tip=_file_names_tip),
     ),
     sorted_by=None,
     can_drag=True,

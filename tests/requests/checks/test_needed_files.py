@@ -58,10 +58,18 @@ def test_file_that_another_vm_needs_stays_as_it_is(user: str, way: str, owner: s
 def test_kept_file_can_be_deleted_once_no_vm_needs_it(way: str, tmp_path: Path) -> None:
     lab = lab_in_which("WIKI", way, "ERP", tmp_path)
     path = lab.vms["ERP"].disks[0].path
+    child_path = lab.vms["WIKI"].disks[0].path
     lab.ask("delete-vm", vm="ERP")
     with pytest.raises(RefusedError, match="because WIKI needs"):
         lab.ask("delete-disk-file", path=path)
     lab.ask("remove-disk", vm="WIKI", slot="SCSI 0:0")
+    if way in ("parent", "grandparent"):
+        # The files that build on it are still there, and the child comes before its parent.
+        with pytest.raises(RefusedError, match="depends on it"):
+            lab.ask("delete-disk-file", path=path)
+        lab.ask("delete-disk-file", path=child_path)
+    if way == "grandparent":
+        lab.ask("delete-disk-file", path=f"{path}.between.vhdx")
     lab.ask("delete-disk-file", path=path)
 
 

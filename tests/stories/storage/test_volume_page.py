@@ -337,7 +337,7 @@ def test_base_image_names_its_vms_and_counts_in_their_move(user_of, tmp_path):
     looks_at_volume(user, images)
     ((name, state, total, files),) = _cells(user, "files", "name", "state", "total", "files")
     assert (name, state, total) == ("Base.vhdx", "Base image", "60 GB")
-    assert re.fullmatch(r"Used by \w+, \w+.* \(C:\\ClusterStorage\\Images\\Base\.vhdx\)", files)
+    assert files == "Used by ERP, SPARE, WEB and WIKI"
 
     select_object(user.app, vm_ref(user.vm("ERP").id))
     run_command(user.app, "vm.move-storage")

@@ -89,11 +89,16 @@ def _image_at(cluster: Cluster, path: str, node: NodeId) -> VirtualDisk | None:
 
 def vms_on_image(cluster: Cluster, image: VirtualDisk) -> tuple[VmId, ...]:
     """Return the VMs whose disks or checkpoints build on a file, directly or through other images, by ID."""
-    vms = sorted(_children(cluster, _paths_above(cluster).get(image.key, ())))
-    if image.local_node is None:
+    return vms_on_file(cluster, image.key)
+
+
+def vms_on_file(cluster: Cluster, key: DiskKey) -> tuple[VmId, ...]:
+    """Return `vms_on_image` for a caller without the file's record."""
+    vms = sorted(_children(cluster, _paths_above(cluster).get(key, ())))
+    if key[0] is None:
         return tuple(vms)
     # On another node, the same path can be another file.
-    return tuple(vm for vm in vms if any(file.key == image.key for file in all_images_of(cluster, cluster.vms[vm])))
+    return tuple(vm for vm in vms if any(file.key == key for file in all_images_of(cluster, cluster.vms[vm])))
 
 
 def is_base_image(cluster: Cluster, file: VirtualDisk) -> bool:

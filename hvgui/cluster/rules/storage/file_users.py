@@ -17,6 +17,7 @@ from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import DiskKey, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.storage.base_images import vms_on_file
 from hvgui.cluster.values.ids import VmId, VolumeId
 
 _VOLUME_THROUGH_SHARE = re.compile(r"^\\\\[^\\]+\\([a-z])\$(?=\\clusterstorage\\)")
@@ -26,11 +27,12 @@ _VOLUME_THROUGH_SHARE = re.compile(r"^\\\\[^\\]+\\([a-z])\$(?=\\clusterstorage\\
 def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[VirtualMachine, ...]:
     """Return the VMs besides `vm` that need a file."""
     node, path = key
+    above = set(vms_on_file(cluster, (node, path.lower())))
     path = comparable_path(path)
     # The index also has the VMs that needed the file once.
-    candidates = sorted(_users_by_path(cluster).get(path, ()))
+    candidates = sorted(above.union(_users_by_path(cluster).get(path, ())))
     users = [cluster.vms[user] for user in candidates if user != vm and user in cluster.vms]
-    users = [user for user in users if path in needed_paths(user)]
+    users = [user for user in users if user.id in above or path in needed_paths(user)]
     # On another node, the path of a local file means another file.
     return tuple(user for user in users if node in (None, user.owner))
 

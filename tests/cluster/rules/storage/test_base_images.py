@@ -95,7 +95,7 @@ def test_volume_and_image_stay_while_a_stopped_vm_needs_them(lab: Lab) -> None:
         lab.ask("delete-vm", vm=name, delete_files=True)
     with pytest.raises(RefusedError, match="base image of SPARE"):
         lab.ask("remove-csv", volume="Images")
-    with pytest.raises(RefusedError, match="needed by SPARE"):
+    with pytest.raises(RefusedError, match="because SPARE needs"):
         lab.ask("delete-disk-file", path=BASE)
     lab.ask("delete-vm", vm="SPARE", delete_files=True)
     lab.ask("remove-csv", volume="Images")
@@ -228,3 +228,17 @@ def test_jobs_end_alike_whether_the_volume_has_the_disk_or_its_image(trouble: st
         vm_entry(with_disks, name)["HardDrives"][0]["Path"] = f"C:\\ClusterStorage\\Images\\{name}.vhdx"
         put_on_image(with_image, name)
     assert outcomes_in_trouble(with_image, trouble, tmp_path) == outcomes_in_trouble(with_disks, trouble, tmp_path)
+
+
+def test_template_keeps_its_disk_for_a_vm_that_the_lab_has_put_above_it(tmp_path: Path) -> None:
+    content = with_images_volume()
+    vm_entry(content, "SPARE")["HardDrives"][0]["Path"] = BASE
+    put_on_image(content, "WIKI", (PATCHED, BASE))
+    lab = lab_on_images(tmp_path, content)
+    child = {"kind": "differencing", "name": "more", "parent": PATCHED, "volume": "Volume1"}
+    lab.ask("add-disks", vm="ERP", disks=[child], format=False)
+    lab.run_until_idle()
+    lab.turn_off("WIKI")
+    lab.ask("delete-vm", vm="WIKI", delete_files=True)
+    with pytest.raises(RefusedError, match="because ERP needs"):
+        lab.ask("delete-vm", vm="SPARE", delete_files=True)
