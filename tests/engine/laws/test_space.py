@@ -44,8 +44,8 @@ def test_images_take_their_space_once(seed: int) -> None:
 
 def files_below(cluster: Cluster, vm: VirtualMachine) -> Iterator[VirtualDisk]:
     """Yield all that the disks of a VM build on. Raises KeyError for a file that is gone."""
-    detached = (entry.disk for entry in cluster.detached_disks.values())
-    files = {file.path: file for file in (*detached, *vm.checkpoint_disks) if file.local_node in (None, vm.owner)}
+    detached = (entry.disk for (node, _), entry in cluster.detached_disks.items() if node in (None, vm.owner))
+    files = {file.path: file for file in (*detached, *vm.checkpoint_disks)}
     for disk in vm.disks:
         parent = disk.parent
         while parent:

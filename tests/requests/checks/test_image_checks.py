@@ -5,8 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab
+from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.storage.base_images import images_of
 from hvgui.cluster.rules.storage.file_users import other_users
@@ -124,3 +126,20 @@ def test_volume_is_not_called_unused_if_a_parent_was_not_read(tmp_path: Path, re
     lab = lab_on_images(tmp_path, content)
     assert "whether ERP needs Images" in warnings_of(lab, request_name, volume="Images")["not-read"]
     assert "image-may-be-copied" in warnings_of(lab, "move-storage", vm="ERP", volume="Volume2")
+
+
+def test_afterward_counts_the_copy_of_an_image(tmp_path: Path) -> None:
+    content = with_images_volume()
+    put_on_image(content, "ERP")
+    lab = lab_on_images(tmp_path, content)
+    cluster = lab.world.cluster
+    erp = cluster.vms[lab.vms["ERP"].id]
+    growth = LoadCurve(level=GIB / 86_400)
+    cluster.put(replace(erp, load=replace(erp.load, disk_growth_bytes_per_second=growth)))
+    images = cluster.volumes[lab.volumes["Images"].id]
+    cluster.put(replace(images, used_bytes=images.size_bytes - 101 * GIB))
+    answers = lab.forecast("move-storage", vm="ERP", volume="Images").harm.afterward
+    (space,) = (answer for answer in answers if answer.place is not None)
+    # The move takes 3 + 60 + 8 GB, which leaves 30 GB for 1 GB a day. Without the image, that would be 90 days.
+    assert space.after == pytest.approx(30, abs=0.1)
+    assert space.warns
