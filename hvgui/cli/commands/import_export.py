@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Protocol, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cli.files import record_of
 from hvgui.cli.terminal import (
@@ -275,7 +276,11 @@ def _plan_imports(options: argparse.Namespace, scan: ScanResult, cluster: Cluste
     for machine in scan.machines:
         names = numbered_names(options.name, options.count)
         guids = ["" if options.restore else str(uuid.uuid4()) for _ in names]
-        plans += plan_import_series(machine, choices, scratch, names, guids, nodes=nodes)
+        for_this_vm = choices
+        if machine.machine.guest.is_domain_controller:
+            # --network alone doesn't insist on a second controller with the same identity.
+            for_this_vm = replace(choices, connect_anyway=options.connect_anyway)
+        plans += plan_import_series(machine, for_this_vm, scratch, names, guids, nodes=nodes)
     return plans
 
 

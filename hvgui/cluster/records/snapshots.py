@@ -11,9 +11,24 @@ from __future__ import annotations
 import enum
 
 import msgspec
+from msgspec import UNSET, UnsetType
 
-from hvgui.cluster.records.storage import DiskKind, VirtualDisk
-from hvgui.cluster.records.vm_settings import AS_INSTALLED, NO_CLAIMS, Guest, GuestMemory, NetworkAdapter, Scheduling
+from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
+from hvgui.cluster.records.vm_settings import (
+    AS_INSTALLED,
+    NO_CLAIMS,
+    AutomaticActions,
+    CheckpointType,
+    DvdImage,
+    Guest,
+    GuestMemory,
+    HostDevice,
+    IntegrationService,
+    NetworkAdapter,
+    Scheduling,
+    StartDevice,
+    TpmGuardian,
+)
 from hvgui.cluster.values.units import format_clock
 
 
@@ -36,7 +51,10 @@ class CheckpointPurpose(enum.Enum):
 
 
 class HeldSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """The VM's settings in a snapshot, besides processors and memory."""
+    """The VM's settings in a snapshot, besides processors and memory. They are named as in `VirtualMachine`.
+
+    UNSET: the version that took the snapshot didn't store this setting, so applying it leaves the setting alone.
+    """
 
     adapters: tuple[NetworkAdapter, ...] = ()
     guest: Guest = AS_INSTALLED
@@ -47,6 +65,21 @@ class HeldSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The vendor of the processor that a guest with saved memory has seen."""
     has_only_adapters: bool = False
     """Whether only the adapters were read, as from an inventory. Applying the snapshot then leaves the rest alone."""
+    minimum_features: bool | UnsetType = UNSET
+    allows_nesting: bool | UnsetType | None = UNSET
+    without_adapters: bool | UnsetType = UNSET
+    dvd: DvdImage | UnsetType | None = UNSET
+    more_dvds: tuple[DvdImage, ...] | UnsetType = UNSET
+    dvd_slots: tuple[Slot, ...] | UnsetType | None = UNSET
+    start_order: tuple[StartDevice, ...] | UnsetType = UNSET
+    tpm_guardians: tuple[TpmGuardian, ...] | UnsetType = UNSET
+    devices: tuple[HostDevice, ...] | UnsetType = UNSET
+    virtual_sans: tuple[str, ...] | UnsetType = UNSET
+    services_off: tuple[IntegrationService, ...] | UnsetType = UNSET
+    checkpoints: CheckpointType | UnsetType | None = UNSET
+    automatic_checkpoints: bool | UnsetType | None = UNSET
+    storage_pause_seconds: float | UnsetType | None = UNSET
+    automatic: AutomaticActions | UnsetType = UNSET
 
 
 class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -94,13 +127,13 @@ class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def has_all_settings(self) -> bool:
-        """Return whether the snapshot has all settings that the lab restores, as one that was taken there does."""
-        return self.held is not None and not self.held.has_only_adapters
+        """Return whether the snapshot has all settings that the lab restores, as one that is taken there does."""
+        return self.held is not None and all(value is not UNSET for value in msgspec.structs.astuple(self.held))
 
     @property
     def is_memory_known(self) -> bool:
         """Return whether the snapshot's memory sizes are known to be its own."""
-        return self.is_memory_read or self.has_all_settings
+        return self.is_memory_read or (self.held is not None and not self.held.has_only_adapters)
 
     @property
     def state_of(self) -> TakenOf:

@@ -164,7 +164,10 @@ class MemorySurplus(msgspec.Struct, frozen=True, gc=False):
 
 
 class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """A virtual machine. Records never change: `msgspec.structs.replace` makes a new one."""
+    """A virtual machine. Records never change: `msgspec.structs.replace` makes a new one.
+
+    Each field has a kind in `vm_fields.py`, which checkpoints, exports, copies and new readings follow.
+    """
 
     id: VmId
     name: str

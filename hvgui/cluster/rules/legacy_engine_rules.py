@@ -88,5 +88,20 @@ def forgets_base_images(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 12)
 
 
+def checkpoints_hold_few_settings(cluster: Cluster) -> bool:
+    """Return whether a checkpoint stores only some of a VM's settings, as it did up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
+def clones_lose_discs(cluster: Cluster) -> bool:
+    """Return whether a clone lacks all discs, and has the adapter IDs of its original, as it did up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
+def controllers_are_generalized(cluster: Cluster) -> bool:
+    """Return whether a domain controller is generalized and connected like any guest, as it was up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

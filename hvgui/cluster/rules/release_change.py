@@ -5,6 +5,8 @@ This isn't a rolling upgrade: all nodes change at once, and the new release may 
 
 from __future__ import annotations
 
+from functools import partial
+
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -16,6 +18,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import MoveType, first_level_of
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, Profile, capabilities, runs_version
+from hvgui.cluster.rules.vms.carried_fields import with_changed_checkpoints
 
 _FITTED = (
     *("setup_seconds", "reserve_bytes_per_second", "least_zero_share"),
@@ -45,10 +48,11 @@ def _without_unsupported(record: ClusterRecord, profile: Profile) -> ClusterReco
     features = capabilities(profile).features
     if not profile.failures.preferred_site:
         record = replace(record, quorum=replace(record.quorum, witness_site=""))
+    on_this_release = partial(vm_on_release, profile=profile)
     return replace(
         record,
         nodes=tuple(_installed_anew(node) for node in record.nodes),
-        vms=tuple(_vm_on_release(vm, profile) for vm in record.vms),
+        vms=tuple(with_changed_checkpoints(on_this_release(vm), on_this_release) for vm in record.vms),
         affinity=record.affinity if features.affinity_rules else replace(record.affinity, rules=()),
         group_sets=record.group_sets if features.group_sets else GroupSets(),
         quorum=record.quorum if profile.failures.cloud_witness else _without_cloud(record.quorum),
@@ -62,7 +66,7 @@ def _installed_anew(node: Node) -> Node:
     return replace(node, installation=replace(node.installation, system="", service_pack=""))
 
 
-def _vm_on_release(vm: VirtualMachine, profile: Profile) -> VirtualMachine:
+def vm_on_release(vm: VirtualMachine, profile: Profile) -> VirtualMachine:
     """Return the VM without the move type, the devices and the checkpoint type that a release doesn't have."""
     release = capabilities(profile)
     if vm.move_type is not MoveType.LIVE and not release.features.drain:

@@ -17,11 +17,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.assumptions import Assumed, Assumption, RunningVm, assume
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
 from hvgui.cluster.rules.knowledge.unread_settings import changed_settings, note_defaults
+from hvgui.cluster.rules.legacy_engine_rules import checkpoints_hold_few_settings
 from hvgui.engine.state import record_updates
 from hvgui.requests.core.entered_values import ENTERABLE, confirmed_keys
 from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
+from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -37,7 +39,7 @@ def make_way(world: World, warnings: Iterable[Problem]) -> None:
 @contextmanager
 def noting_entered_defaults(cluster: Cluster, request: Request) -> Iterator[None]:
     """Wrap the start of a request, which may set a setting that wasn't read to its default."""
-    if not cluster.gaps.is_recorded:
+    if not cluster.gaps.is_recorded or _returns_to_checkpoint(cluster, request):
         yield
         return
     changed_before = changed_settings(cluster, _subject_of(cluster, request))
@@ -51,6 +53,11 @@ def noting_entered_defaults(cluster: Cluster, request: Request) -> Iterator[None
     subject = _subject_of(cluster, request)
     if changed_before and subject is not None:
         note_defaults(cluster, subject, changed_before)
+
+
+def _returns_to_checkpoint(cluster: Cluster, request: Request) -> bool:
+    """A default that comes back with a checkpoint is as unread as it was when that was taken."""
+    return isinstance(request, ApplySnapshot | RevertVm) and not checkpoints_hold_few_settings(cluster)
 
 
 def _sets_new_maximum(cluster: Cluster, request: Request) -> bool:

@@ -28,7 +28,11 @@ from hvgui.cluster.releases.processors import processor_capacity
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
-from hvgui.cluster.rules.legacy_engine_rules import any_checkpoint_prevents_automatic_one, boots_ignore_running_guests
+from hvgui.cluster.rules.legacy_engine_rules import (
+    any_checkpoint_prevents_automatic_one,
+    boots_ignore_running_guests,
+    checkpoints_hold_few_settings,
+)
 from hvgui.cluster.rules.live_migration import migration_timings
 from hvgui.cluster.rules.network.switches import free_macs, is_in_pool
 from hvgui.cluster.rules.quorum import is_witness_name
@@ -312,7 +316,7 @@ def take_automatic_checkpoint(world: World, vm: VirtualMachine) -> VirtualMachin
     if shown(vm.snapshots) and any_checkpoint_prevents_automatic_one(world.cluster):
         return vm
     world.log_event("snapshot-taken", f"An automatic checkpoint of {vm.name} was taken", vm=vm.id, node=vm.owner)
-    return with_automatic_checkpoint(vm, world.now_ns)
+    return with_automatic_checkpoint(vm, world.now_ns, holds_few_settings=checkpoints_hold_few_settings(world.cluster))
 
 
 def _with_new_macs(world: World, vm: VirtualMachine) -> tuple[NetworkAdapter, ...]:

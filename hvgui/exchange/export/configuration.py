@@ -10,13 +10,11 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.guest_report import NOTHING_REPORTED
-from hvgui.cluster.records.protection import NOT_READ
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import GuestMemory, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.vms.played_demand import with_usual_demand
+from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint, without_history
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
 
@@ -62,20 +60,13 @@ def configuration_xml(vm: VirtualMachine, around: ConfigurationContext) -> bytes
 
 def snapshot_xml(vm: VirtualMachine, one: Snapshot, around: ConfigurationContext) -> bytes:
     """Return the configuration file of a snapshot, with the settings that the VM had at that time."""
-    before = msgspec.structs.replace(
-        vm,
-        disks=one.disks,
-        vcpus=one.vcpus,
-        memory=one.memory,
-        processor_compatibility=one.processor_compatibility,
-    )
     properties: dict[str, str | int | bool] = {
         "type_id": "Snapshots",
         "parent_instance_guid": snapshot_guid(vm, one.parent) if one.parent else "",
         "virtual_system": vm.guid.upper(),
         "snapshot_number": one.id,
     }
-    return _xml(before, snapshot_guid(vm, one.id), one.name, properties, around)
+    return _xml(as_of_checkpoint(vm, one), snapshot_guid(vm, one.id), one.name, properties, around)
 
 
 def snapshot_guid(vm: VirtualMachine, number: int) -> str:
@@ -312,31 +303,15 @@ def _exported_file(cluster: Cluster, disk: VirtualDisk, places: dict[str, str]) 
 def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
     """Return the VM without references to other objects of its cluster and without its history."""
     return replace(
-        vm,
+        without_history(vm),
         id=VmId(0),
         owner=NodeId(0),
-        task=None,
         disks=_unbound_disks(vm.disks),
         adapters=_unbound_adapters(vm.adapters),
         snapshots=tuple(_unbound_snapshot(snapshot) for snapshot in vm.snapshots),
         preferred_owners=(),
         possible_owners=None,
         migration_networks=(),
-        pending="",
-        failed_over_ns=(),
-        is_failed=False,
-        failed_ns=-1,
-        started_ns=None,
-        left_file_bytes=None,
-        surplus=None,
-        load=with_usual_demand(vm).load,
-        usual_demand=None,
-        read_fault=None,
-        starts_again=False,
-        fails_back_to=None,
-        protection=NOT_READ,
-        reported=NOTHING_REPORTED,
-        local_files=(),
     )
 
 

@@ -14,10 +14,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
-from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of, with_discs
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
 from hvgui.cluster.rules.network.switches import free_macs, joined_to_switch, possible_switches
 from hvgui.cluster.rules.storage.new_files import new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.carried_fields import as_copy, with_changed_checkpoints, with_shared_discs
 from hvgui.cluster.rules.vms.guests import has_drivers_in_kernel
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
@@ -34,7 +35,7 @@ from hvgui.requests.checks.incoming_vm import ExportFacts, free_folder, without_
 from hvgui.requests.checks.new_vm_checks import files_of, next_id
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.create_and_delete import has_generation_2
-from hvgui.requests.vms.import_and_clone import ImportVm, without_role_on_host
+from hvgui.requests.vms.import_and_clone import ImportVm, ejection_text, without_role_on_host
 
 _Id = TypeVar("_Id", NodeId, NetworkId)
 _NO_NETWORKS: Mapping[str, NetworkId | None] = {}
@@ -67,7 +68,7 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
     name: str = ""
     """Empty: the original name, or the next free name based on it."""
     generalised: bool = False
-    """Whether a copy's guest runs setup again and gets its own computer name and SID."""
+    """Whether a copy's guest gets its own computer name and SID. A domain controller never does."""
     without_memory: bool = False
     """Discard the saved memory and import the VM as off."""
     connect_anyway: bool | None = None
@@ -199,17 +200,16 @@ class _ImportPlanner:
         """Return the request and the changes."""
         original = self._found_vm.machine
         choices = self._choices
-        vm = replace(original, name=self._name(), owner=choices.node, guid=choices.guid or original.guid)
-        # Sysprep ends with a shutdown.
-        is_generalized = choices.generalised and not choices.restores
-        if (choices.without_memory or is_generalized) and vm.state is VmState.SAVED:
-            vm = without_saved_memory(vm)
-            self._add_repeated_change(f"The saved memory of {original.name} isn't imported. The VM will be off.")
-        vm = replace(vm, guest=self._guest(original), adapters=self._adapters(original.adapters))
-        vm = self._with_placed_files(self._with_owners(vm))
-        vm = self._without_unreachable_discs(vm)
+        name = self._name()
+        vm = with_changed_checkpoints(with_shared_discs(original), with_shared_discs)
         if not choices.restores:
-            vm = replace(vm, role="", is_replica=False)
+            vm = self._as_copy(vm)
+        vm = replace(vm, name=name, owner=choices.node, guid=choices.guid or original.guid)
+        if vm.state is VmState.SAVED:
+            vm = self._without_unusable_memory(vm)
+        vm = replace(vm, guest=self._guest(original), adapters=self._adapters(vm.adapters))
+        vm = self._with_placed_files(self._with_owners(vm))
+        self._changed += [ejection_text(disc) for disc in original.discs if disc not in vm.discs]
         request = ImportVm(
             vm,
             copies=not choices.in_place,
@@ -225,16 +225,33 @@ class _ImportPlanner:
         self._changed.append(sentence)
         self._repeated.append(sentence)
 
-    def _without_unreachable_discs(self, vm: VirtualMachine) -> VirtualMachine:
-        reachable = []
-        for disc in vm.discs:
-            if disc.node is None and not disc.is_missing:
-                reachable.append(disc)
-            else:
-                self._changed.append(f"{disc.file_name} is ejected, because it's neither in the export nor shared.")
-        return with_discs(vm, reachable)
+    def _as_copy(self, vm: VirtualMachine) -> VirtualMachine:
+        self._export = self._export.with_hardware_of(vm)
+        # Cloning is how a template becomes a VM, whereas an import brings the template itself.
+        copy = replace(as_copy(vm), is_template=vm.is_template)
+        if self._found_vm.source is SourceFormat.OWN:
+            return copy
+        # Other files don't describe clients, so these were assumed for the new VM.
+        return replace(copy, clients=vm.clients)
+
+    def _without_unusable_memory(self, vm: VirtualMachine) -> VirtualMachine:
+        """Return a saved VM without its memory, if that isn't wanted or can't be resumed."""
+        text = f"The saved memory of {self._export.name} isn't imported"
+        # Sysprep ends with a shutdown.
+        if self._choices.without_memory or self._generalizes:
+            self._add_repeated_change(f"{text}. The VM will be off.")
+        elif self._export.devices or self._export.virtual_sans:
+            self._changed.append(f"{text}, because the copy lacks some of its hardware. The VM will be off.")
+        else:
+            return vm
+        return without_saved_memory(vm)
 
     # Identity
+
+    @property
+    def _generalizes(self) -> bool:
+        is_controller = self._found_vm.machine.guest.is_domain_controller
+        return self._choices.generalised and not self._choices.restores and not is_controller
 
     def _name(self) -> str:
         wanted = self._choices.name or self._found_vm.machine.name
@@ -257,7 +274,7 @@ class _ImportPlanner:
             guest = replace(guest, integration_components=True)
         if self._choices.restores:
             return guest
-        if self._choices.generalised:
+        if self._generalizes:
             return replace(guest, identity="", computer_name="")
         return replace(guest, identity=identity_of(original), computer_name=computer_name_of(original))
 
@@ -293,7 +310,7 @@ class _ImportPlanner:
                     "this cluster"
                 )
                 self._changed.append(f"{text}. It is imported disconnected.")
-            connected.append(replace(arrived, mac=adapter.mac if self._choices.restores else ""))
+            connected.append(arrived if self._choices.restores else replace(arrived, mac="", real_id=""))
         return tuple(connected)
 
     def _snapshot(self, snapshot: Snapshot, names: tuple[str, ...], vm: VirtualMachine) -> Snapshot:
@@ -347,7 +364,7 @@ class _ImportPlanner:
         names = (*self._found_vm.held_networks, *[()] * len(original.snapshots))
         tree = tuple(
             self._snapshot(snapshot, networks, vm)
-            for snapshot, networks in zip(original.snapshots, names, strict=False)
+            for snapshot, networks in zip(vm.snapshots, names, strict=False)
         )
         return replace(vm, disks=self._moved(original.disks, vm), snapshots=tree)
 

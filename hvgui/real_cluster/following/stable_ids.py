@@ -5,11 +5,12 @@ The import numbers objects in the order of its file. The window keeps selections
 
 from __future__ import annotations
 
+import operator
 import threading
 import types
 import typing
 from collections.abc import Callable, Mapping
-from functools import cache
+from functools import cache, reduce
 from typing import Any
 
 import msgspec
@@ -161,6 +162,10 @@ def _container_renumbering(annotation: Any) -> _Renumbering | None:
     parts = [renumber or _unchanged for renumber in renumberings]
     first = parts[0]
     is_union = origin in (typing.Union, types.UnionType)
+    if is_union and msgspec.UnsetType in arguments:
+        others = (argument for argument in arguments if argument is not msgspec.UnsetType)
+        if_set = _renumbering(reduce(operator.or_, others)) or _unchanged
+        return lambda value, new_ids: value if value is msgspec.UNSET else if_set(value, new_ids)
     if origin is tuple and arguments[-1] is Ellipsis:
         return lambda values, new_ids: tuple(first(value, new_ids) for value in values)
     if origin is tuple:

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from concurrent.futures import CancelledError
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.vms.domain_controllers import advice_for_twin, may_be_controller
 from hvgui.exchange.recording.events import Change, JobOutcome, RecordedEvent, SeenChange
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepCause, StepGoal
 from hvgui.lab.messages.errors import LabError
@@ -34,9 +37,13 @@ def warn_of_own_copies(
         copying = next((step.sent for step in reversed(steps) if _has_created(step, vm)), None)
         # Once it has run, its guest may have been generalized or renamed.
         if copying is not None and vm.state is VmState.OFF and not _has_run_since(copying, vm, past):
+            original = _name_original(copying.goal, cluster)
+            advice = "Start it disconnected first, and generalize its guest."
+            if may_be_controller(replace(vm, name=original)):
+                advice = advice_for_twin(may_be_controller=True)
             yield (
-                f"{vm.name} is a copy of {_name_original(copying.goal, cluster)} that wasn't generalized, so both "
-                "have the same identity in a network. Start it disconnected first, and generalize its guest."
+                f"{vm.name} is a copy of {original} that wasn't generalized, so both have the same identity in a "
+                f"network. {advice}"
             )
 
 

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
+from hvgui.cluster.rules.vms.domain_controllers import advice_for_twin
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
@@ -45,7 +45,7 @@ from hvgui.requests.checks.space_checks import (
     unread_file_size_warnings,
 )
 from hvgui.requests.checks.start_checks import start_problems
-from hvgui.requests.checks.vm_feature_warnings import resume_warnings
+from hvgui.requests.checks.vm_feature_warnings import FIBRE_CHANNEL, resume_warnings
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2012
 from hvgui.requests.core.problems import Problem, Severity, StopsScript, blockers, vm_names, warning
@@ -77,6 +77,7 @@ def import_problems(cluster: Cluster, incoming: IncomingVm, new_vm_problems: Ite
         *_saved_memory_problems(cluster, incoming),
         *_identity_problems(incoming),
         *_left_out_problems(incoming),
+        *_removed_hardware_warnings(incoming),
         *mobility_problems(cluster, incoming.vm),
         *problems,
     )
@@ -320,8 +321,8 @@ def _identity_problems(incoming: IncomingVm) -> Iterator[Problem]:
     if vm.guest.is_domain_controller:
         text = f"{vm.name} is a copy of a domain controller, and those have a cloning procedure of their own."
         yield warning("copied-controller", text, "Keep it disconnected, or promote a new server instead.")
-    elif incoming.original is not None and may_be_controller(incoming.original):
-        name = incoming.original.name
+    elif incoming.may_be_controller:
+        name = incoming.export.name or vm.name
         text = f"By its name, {name} may be a domain controller, and those have a cloning procedure of their own."
         yield warning("copied-controller", text, "If it is one, promote a new server instead.")
     if incoming.is_twin:
@@ -337,7 +338,9 @@ def _twin_warning(incoming: IncomingVm) -> Problem:
     remedy = "Give the guest a new host name and new keys first."
     if has_sid(vm):
         identity = f"the original's computer name ({computer_name_of(vm)}) and SID"
-        remedy = "Generalize it with Sysprep before both run in the same network."
+        remedy = advice_for_twin(may_be_controller=False)
+    if incoming.may_be_controller:
+        remedy = advice_for_twin(may_be_controller=True)
     if incoming.stays_disconnected:
         return warning("not-generalised", f"{vm.name} stays off the network, because it has {identity}.", remedy)
     return warning("not-generalised", f"{vm.name} will be on the network with {identity}.", remedy)
@@ -352,6 +355,21 @@ def _left_out_problems(incoming: IncomingVm) -> Iterator[Problem]:
     if incoming.export.has_pass_through_disks:
         text = f"{name} will lack the original's pass-through disks, because an export doesn't contain them."
         yield warning("pass-through", text, "Add a LUN after the import.")
+
+
+def _removed_hardware_warnings(incoming: IncomingVm) -> Iterator[Problem]:
+    """Warn of the hardware that a copy doesn't get from its original."""
+    export = incoming.export
+    if export.devices:
+        text = f"The copy doesn't get the device that {export.name} has from its node: {export.devices[0].name}."
+        yield warning("without-device", text, "Assign one to the copy afterward, if it needs one.")
+    if export.virtual_sans:
+        text = f"The copy gets neither the virtual Fibre Channel adapters of {export.name} nor their LUNs."
+        if incoming.original is not None and incoming.original.state.holds_memory:
+            text += " Hyper-V may refuse to export the VM while it runs."
+        if shown(incoming.vm.snapshots):
+            text += " Applying one of its checkpoints can bring them back."
+        yield warning(FIBRE_CHANNEL, text, "Give the copy adapters with addresses of their own, and its own LUNs.")
 
 
 def mobility_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -1,6 +1,7 @@
 """`IncomingVm`: a VM that an import or a copy brings into the cluster, as its checks, script and handler see it.
 
 A *twin* is a copy whose guest wasn't generalized, and so has the computer name, SID and IP addresses of the original.
+The copy of a domain controller is always one, because Sysprep doesn't support those.
 """
 
 from __future__ import annotations
@@ -15,8 +16,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
-from hvgui.cluster.records.vm_settings import NetworkAdapter, StartAction
+from hvgui.cluster.records.vm_settings import HostDevice, NetworkAdapter, StartAction
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB
@@ -47,6 +49,13 @@ class ExportFacts(msgspec.Struct, frozen=True, omit_defaults=True):
     """The folders with its disks, from the export's own (`.`). Empty: only the usual one, or none was seen."""
     unseen_disks: tuple[str, ...] = ()
     """The names of the disk files that it lacked, or that couldn't be read."""
+    devices: tuple[HostDevice, ...] = ()
+    virtual_sans: tuple[str, ...] = ()
+    """The hardware that is removed from a copy, because it can't be shared with the original."""
+
+    def with_hardware_of(self, original: VirtualMachine) -> ExportFacts:
+        """Return the facts of an export that becomes a copy of this VM."""
+        return replace(self, devices=original.devices, virtual_sans=original.virtual_sans)
 
 
 @dataclass(frozen=True)
@@ -66,14 +75,27 @@ class IncomingVm:
     """Whether a twin is connected to its networks. None: nobody has chosen.
 
     The lab then connects it, as earlier programs expect. A script doesn't, so that no real network gets a twin unasked.
+    Neither connects a domain controller.
     """
     processors: int | None = None
     start_action: StartAction | None = None
+    generalizes_controllers: bool = False
+    """For replays: see `legacy_engine_rules.py`."""
+
+    @property
+    def is_controller_copy(self) -> bool:
+        """Return whether the VM is a copy of what is known to be a domain controller."""
+        return self.is_copy and self.planned.guest.is_domain_controller and not self.generalizes_controllers
+
+    @property
+    def may_be_controller(self) -> bool:
+        """Return whether the exported VM is a domain controller, or is named like one."""
+        return may_be_controller(replace(self.planned, name=self.export.name or self.planned.name))
 
     @property
     def is_twin(self) -> bool:
         """Return whether the VM is a copy whose guest keeps the original's computer name, SID and IP addresses."""
-        return self.is_copy and bool(self.planned.guest.identity)
+        return self.is_controller_copy or (self.is_copy and bool(self.planned.guest.identity))
 
     @property
     def is_generalized(self) -> bool:
@@ -88,12 +110,14 @@ class IncomingVm:
     @property
     def stays_disconnected(self) -> bool:
         """Return whether the new VM is kept off the network, where it would conflict with the original."""
+        if self.is_controller_copy:
+            return not self.connect_anyway
         return self.is_twin and self.connect_anyway is False
 
     @property
     def is_connected_only_in_lab(self) -> bool:
-        """Return whether the new VM is a twin for which nobody has chosen."""
-        return self.is_twin and self.connect_anyway is None
+        """Return whether the new VM is a twin that is connected although nobody has chosen that."""
+        return self.is_twin and self.connect_anyway is None and not self.stays_disconnected
 
     @property
     def on_real_cluster(self) -> IncomingVm:

@@ -11,6 +11,8 @@ import uuid
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.changes import ClusterRecord
@@ -36,6 +38,7 @@ from hvgui.cluster.rules.storage.volume_space import (
     memory_file_place,
     room_limit,
 )
+from hvgui.cluster.rules.vms.domain_controllers import advice_for_twin, may_be_controller
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, one_line
 from hvgui.requests.checks.disk_plan import (
@@ -245,7 +248,7 @@ def not_generalised(machine: VirtualMachine, original: str) -> Problem:
     """Return the warning that the guest is a copy of the guest of another VM."""
     name = computer_name_of(machine)
     text = f"The guest of {machine.name} is a copy of {original} with the same computer name ({name}) and SID"
-    remedy = "Generalize it with Sysprep before both run in the same network."
+    remedy = advice_for_twin(may_be_controller=may_be_controller(replace(machine, name=original)))
     return warning("not-generalised", f"{text}, because it wasn't generalized.", remedy)
 
 

@@ -148,17 +148,3 @@ def export_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.state.holds_memory:
             text += " Hyper-V may refuse it while the VM runs."
         yield warning(FIBRE_CHANNEL, text, "Back up the LUNs separately.")
-
-
-def copy_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Warn of what a copy doesn't get from its original."""
-    if not cluster.gaps.is_recorded:
-        return
-    if vm.devices:
-        text = f"The copy doesn't get the device that {vm.name} has from its node: {vm.devices[0].name}."
-        yield warning("without-device", text, "Assign one to the copy afterward, if it needs one.")
-    if vm.virtual_sans:
-        text = f"The copy gets neither the virtual Fibre Channel adapters of {vm.name} nor their LUNs."
-        if vm.state.holds_memory:
-            text += " Hyper-V may refuse to export the VM while it runs."
-        yield warning(FIBRE_CHANNEL, text, "Give the copy adapters with addresses of their own, and its own LUNs.")

@@ -78,7 +78,7 @@ def _fix_duplicate_identity(cluster: Cluster, request: ImportRequest, _problem: 
         return None
     if not incoming.stays_disconnected:
         return Fix("Keep it disconnected", instead=replace(request, connect_anyway=False))
-    if incoming.vm.guest.is_domain_controller:
+    if incoming.may_be_controller:
         return None
     if isinstance(request, CloneVm):
         return Fix("Generalize the guest", instead=replace(request, generalised=True))
@@ -111,7 +111,15 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "All disks and their parents are there",
         Handling.REFUSES,
         "Complete the export. Pass-through disks and local ISO files are left out.",
-        codes=("missing-disk", "no-parent", "pass-through", "files-not-read", "scattered-disks", "disks-not-seen"),
+        codes=(
+            "missing-disk",
+            "no-parent",
+            "pass-through",
+            "files-not-read",
+            "scattered-disks",
+            "disks-not-seen",
+            "disc-ejected",
+        ),
     ),
     Condition(
         "I4",
@@ -134,7 +142,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "I6",
         "The guest is generalized before it's connected",
         Handling.WARNS,
-        "Generalize it. Until then, it stays off the network.",
+        "Generalize it, unless it's a domain controller. Otherwise, it stays off the network.",
         codes=("not-generalised", "copied-controller"),
         applies=_is_copy,
         fix=_fix_duplicate_identity,

@@ -10,17 +10,17 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vm_settings import Clients, StartAction
-from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.records.vm_settings import DvdImage, StartAction
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of, with_discs
 from hvgui.cluster.rules.effects import Effect, VmSource, copying, creating, starting_new, writing_disks
 from hvgui.cluster.rules.knowledge.sources import imported_original
-from hvgui.cluster.rules.legacy_engine_rules import makes_up_paths
+from hvgui.cluster.rules.legacy_engine_rules import clones_lose_discs, controllers_are_generalized, makes_up_paths
 from hvgui.cluster.rules.storage.base_images import parents_of
 from hvgui.cluster.rules.storage.new_files import at_known_root, new_folder, shared_place
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.versions import exports_running_vms
+from hvgui.cluster.rules.vms.carried_fields import as_copy, with_shared_discs, without_state
 from hvgui.cluster.rules.vms.guests import system_of
-from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
@@ -33,7 +33,7 @@ from hvgui.requests.checks.folder_checks import BAD_FOLDER, entered_folder_probl
 from hvgui.requests.checks.import_checks import import_problems
 from hvgui.requests.checks.incoming_vm import ExportFacts, IncomingVm, free_folder
 from hvgui.requests.checks.new_vm_checks import machine_problems
-from hvgui.requests.checks.vm_feature_warnings import copy_warnings, export_warnings
+from hvgui.requests.checks.vm_feature_warnings import export_warnings
 from hvgui.requests.core.needs import VM_STATE, VM_STATE_AND_ROLE, Needs
 from hvgui.requests.core.powershell import (
     HAS_FILE,
@@ -87,6 +87,7 @@ class ImportVm(JoinedRequest, frozen=True, tag="import-vm"):
             then_start=self.then_start,
             connect_anyway=self.connect_anyway,
             processors=self.processors,
+            generalizes_controllers=controllers_are_generalized(cluster),
         )
 
     def _has_new_id(self) -> bool:
@@ -174,7 +175,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
     lun: LunId | None = None
     """Where the disks go. If neither is given, they go where the original's disks are."""
     generalised: bool = False
-    """The guest gets a computer name and a SID of its own (sysprep); else it has those of the original."""
+    """The guest gets a computer name and a SID of its own (sysprep), unless it's a domain controller."""
     then_start: bool = False
     """The copy is started once its files are complete."""
     connect_anyway: bool | None = None
@@ -201,13 +202,14 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         original = cluster.vms[self.vm]
         return IncomingVm(
             planned=cloned(cluster, self),
-            export=ExportFacts(original.guid, original.name),
+            export=ExportFacts(original.guid, original.name).with_hardware_of(original),
             is_copy=True,
             original=original,
             then_start=self.then_start,
             connect_anyway=self.connect_anyway,
             processors=self.processors,
             start_action=self.start_action,
+            generalizes_controllers=controllers_are_generalized(cluster),
         )
 
     def title(self, cluster: Cluster) -> str:
@@ -217,7 +219,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         why_not = self._first_refusal(cluster, vm)
         if why_not is not None:
             return (why_not,)
-        of_original = (*hardware_warnings(cluster, vm), *memory_warnings(vm))
+        of_original = (*hardware_warnings(vm), *memory_warnings(vm))
         return (*_arrival_problems(cluster, self.incoming(cluster)), *of_original)
 
     def _first_refusal(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
@@ -362,9 +364,16 @@ def _shared_disk_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
     return (warning("shared-disk", text, "Remove the shared disk from the VM first, or copy it by hand."),)
 
 
-def hardware_warnings(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Return the warnings about the disks and devices that a copy of a VM doesn't get."""
-    return (*_shared_disk_warnings(vm), *copy_warnings(cluster, vm))
+def hardware_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Return the warnings about the disks and discs that a clone of a VM doesn't get."""
+    kept_discs = with_shared_discs(vm).discs
+    ejected = (warning("disc-ejected", ejection_text(disc)) for disc in vm.discs if disc not in kept_discs)
+    return (*_shared_disk_warnings(vm), *ejected)
+
+
+def ejection_text(disc: DvdImage) -> str:
+    """Return the sentence on a disc that an imported or copied VM doesn't get."""
+    return f"{disc.file_name} is ejected, because it's neither in the export nor shared."
 
 
 def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -388,56 +397,27 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
     vm = cluster.vms[wish.vm]
     owner = vm.owner if wish.to is None else wish.to
     guest = replace(vm.guest, identity="", computer_name="")
-    if not wish.generalised:
+    if not wish.generalised or _is_controller(cluster, vm):
         # In a runbook, a VM that the lab has made has no ID yet.
         identity = identity_of(vm) or vm.name
         guest = replace(vm.guest, identity=identity, computer_name=computer_name_of(vm))
-    return VirtualMachine(
-        id=vm.id,
+    clone = replace(
+        without_state(as_copy(vm)),
         name=wish.name,
         guid=wish.guid,
         owner=owner,
-        state=VmState.OFF,
-        vcpus=vm.vcpus,
-        memory=vm.memory,
-        load=with_usual_demand(vm).load,
         disks=_copied_disks(cluster, vm, wish),
-        adapters=tuple(replace(adapter, mac="", static_mac=False) for adapter in vm.adapters),
         guest=guest,
-        clients=Clients(guest_cluster=vm.clients.guest_cluster),
-        processor_compatibility=vm.processor_compatibility,
-        preferred_owners=vm.preferred_owners,
-        possible_owners=vm.possible_owners,
-        priority=vm.priority,
-        migration_networks=vm.migration_networks,
-        highly_available=vm.highly_available,
-        generation=vm.generation,
-        notes=vm.notes,
-        unread_memory=vm.unread_memory,
         cloned_from=imported_original(cluster, vm),
-        tags=vm.tags,
-        scsi_controllers=vm.scsi_controllers,
-        scheduling=vm.scheduling,
-        failover=vm.failover,
-        anti_affinity=vm.anti_affinity,
-        start_delay_seconds=vm.start_delay_seconds,
-        services_off=vm.services_off,
-        automatic=vm.automatic,
-        start_order=vm.start_order,
-        version=vm.version,
-        checkpoints=vm.checkpoints,
-        minimum_features=vm.minimum_features,
-        without_adapters=vm.without_adapters,
-        resiliency_seconds=vm.resiliency_seconds,
-        storage_pause_seconds=vm.storage_pause_seconds,
-        preferred_site=vm.preferred_site,
-        move_type=vm.move_type,
-        tpm_guardians=vm.tpm_guardians,
-        dvd_slots=vm.dvd_slots,
-        are_controllers_read=vm.are_controllers_read,
-        allows_nesting=vm.allows_nesting,
-        automatic_checkpoints=vm.automatic_checkpoints,
     )
+    if clones_lose_discs(cluster):
+        adapters = tuple(replace(adapter, mac="", static_mac=False) for adapter in vm.adapters)
+        return replace(with_discs(clone, ()), adapters=adapters)
+    return clone
+
+
+def _is_controller(cluster: Cluster, vm: VirtualMachine) -> bool:
+    return vm.guest.is_domain_controller and not controllers_are_generalized(cluster)
 
 
 def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm) -> tuple[VirtualDisk, ...]:
@@ -537,6 +517,9 @@ class Generalise(FreeVmRequest, frozen=True, tag="generalise"):
         if not system_of(vm.guest).name.startswith("Windows"):
             text = f"Sysprep requires Windows, and the guest operating system of {vm.name} is {vm.guest.system}."
             yield Problem("not-windows", text, "Change its host name and keys in the guest.")
+        elif _is_controller(cluster, vm):
+            text = f"Can't generalize {vm.name} because Sysprep doesn't support domain controllers."
+            yield Problem("generalises-controller", text, "Promote a new server instead.")
         elif vm.state is not VmState.RUNNING:
             yield Problem(
                 "wrong-state",

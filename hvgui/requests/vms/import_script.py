@@ -109,6 +109,7 @@ def _instructions(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
         yield f"Set its number of virtual processors to {vm.vcpus}."
     if incoming.start_action is not None:
         yield f"Set its automatic start action to {START_IN_POWERSHELL[incoming.start_action]}."
+    yield from _instructions_for_hardware(incoming)
     if incoming.is_copy:
         yield "Disconnect its network adapters, and give them dynamic MAC addresses."
     if vm.highly_available:
@@ -126,6 +127,15 @@ def _instructions_for_files(cluster: Cluster, incoming: IncomingVm) -> Iterator[
         yield f"Give it the real {list_names(incoming.unseen_disks)}, which hvgui hasn't seen."
     if incoming.copies_files:
         yield f"Put its files into {home_folder(cluster, incoming.vm)}."
+
+
+def _instructions_for_hardware(incoming: IncomingVm) -> Iterator[str]:
+    if incoming.export.devices:
+        yield "Remove the devices that it has from its node."
+    if incoming.export.virtual_sans:
+        yield "Remove its Fibre Channel adapters."
+    if incoming.original is not None:
+        yield from (f"Eject {disc.file_name}." for disc in incoming.original.discs if disc not in incoming.vm.discs)
 
 
 def _block(*lines: str) -> Iterator[str]:
@@ -303,12 +313,11 @@ def _adjust_hardware(incoming: IncomingVm) -> Iterator[str]:
     yield f"{other_discs} | ForEach-Object {{ Set-VMDvdDrive -VMDvdDrive $_ -Path $null }}"
     if incoming.processors is not None:
         yield f"$planned | Set-VMProcessor -Count {vm.vcpus}"
-    if incoming.original is not None:
-        for noun in dict.fromkeys(_DEVICE_NOUNS[device.kind] for device in incoming.original.devices):
-            yield f"Get-{noun} -VM $planned | ForEach-Object {{ $_ | Remove-{noun} }}"
-        if incoming.original.virtual_sans:
-            # With the original's addresses, the copy would reach the original's LUNs.
-            yield "Get-VMFibreChannelHba -VM $planned | ForEach-Object { $_ | Remove-VMFibreChannelHba }"
+    for noun in dict.fromkeys(_DEVICE_NOUNS[device.kind] for device in incoming.export.devices):
+        yield f"Get-{noun} -VM $planned | ForEach-Object {{ $_ | Remove-{noun} }}"
+    if incoming.export.virtual_sans:
+        # With the original's addresses, the copy would reach the original's LUNs.
+        yield "Get-VMFibreChannelHba -VM $planned | ForEach-Object { $_ | Remove-VMFibreChannelHba }"
 
 
 def _adjust_identity(incoming: IncomingVm) -> Iterator[str]:

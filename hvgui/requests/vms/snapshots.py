@@ -41,6 +41,7 @@ from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_nearly_full, known_room, place_size, places_of
 from hvgui.cluster.rules.vms.automatic_checkpoints import has_made_up_name
+from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.rules.vms.disk_identity import disks_missing_from, first_file_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
@@ -55,7 +56,7 @@ from hvgui.requests.checks.automatic_checkpoints import (
     commands_before_apply,
     save_before_apply_warnings,
 )
-from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.host_rules import gpu_problems, restarts_to_move
 from hvgui.requests.checks.merging import (  # noqa: F401  released names of this module
     Merging,
     merging_of,
@@ -74,6 +75,7 @@ from hvgui.requests.checks.space_checks import (
     shortage,
     unread_growth_warnings,
 )
+from hvgui.requests.checks.start_checks import dvd_problems
 from hvgui.requests.checks.vm_feature_warnings import (
     fibre_checkpoint_warnings,
     fibre_rollback_warnings,
@@ -94,7 +96,7 @@ from hvgui.requests.core.powershell import (
     where_id_is,
     where_name_is,
 )
-from hvgui.requests.core.problems import CAN_FILL, Problem, warning
+from hvgui.requests.core.problems import CAN_FILL, Problem, blockers, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
@@ -481,6 +483,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
             yield from save_before_apply_warnings(cluster, vm)
         yield warning("rests-afterwards", f"{vm.name} {rest_after(snapshot)}")
         yield from _changed_hardware_warnings(cluster, vm, snapshot, takes_first=self.takes_first)
+        yield from _restored_hardware_warnings(cluster, vm, snapshot)
         yield from fibre_rollback_warnings(vm)
         if snapshot.memory_bytes:
             yield from resume_warnings(cluster, (vm,))
@@ -567,6 +570,19 @@ def _changed_hardware_warnings(
     elif loose:
         text = f"'{snapshot.name}' doesn't include {', '.join(loose)}, which will be detached from {vm.name}."
         yield warning("loose-disks", text, _advise_on_detached_disks(cluster, vm, snapshot, takes_first=takes_first))
+
+
+def _restored_hardware_warnings(cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot) -> Iterator[Problem]:
+    """Warn if the snapshot brings back a disc or a device that keeps the VM from starting on its present node."""
+    then = as_of_checkpoint(vm, snapshot)
+    obstacles: list[Problem] = []
+    if then.dvd != vm.dvd:
+        obstacles += dvd_problems(cluster, then, vm.owner)
+    if then.devices != vm.devices:
+        obstacles += gpu_problems(cluster, then, vm.owner)
+    for obstacle in blockers(tuple(obstacles)):
+        text = f"{vm.name} won't start with the settings of '{snapshot.name}'. {obstacle.message}"
+        yield warning("will-not-start", text, obstacle.remedy)
 
 
 def _advise_on_detached_disks(cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot, *, takes_first: bool) -> str:

@@ -334,7 +334,12 @@ function Move-Files($Vm, [string] $Folder, [string] $To) {
     $Vm.ConfigurationLocation = $Folder
 }
 
-function Get-Held($Vm) { ConvertTo-Table @{ memory = $Vm.memory; processor = $Vm.processor; Notes = $Vm.Notes } }
+function Get-Held($Vm) {
+    $settings = 'memory', 'processor', 'Notes', 'CheckpointType', 'dvds', 'order', 'services', 'devices', 'partitions'
+    $held = @{}
+    foreach ($key in $Vm.psbase.Keys) { if ($settings -contains $key -or $key -like 'Automatic*') { $held[$key] = $Vm[$key] } }
+    ConvertTo-Table $held
+}
 
 function Add-Checkpoint($Vm, [string] $Name, [switch] $IsAutomatic) {
     $hasMemory = $Vm.State -eq 'Saved' -or ($Vm.State -ne 'Off' -and $Vm.CheckpointType -eq 'Standard')

@@ -30,6 +30,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import possible_switches, switch_name
 from hvgui.cluster.rules.quorum import model_of, witness_lun
+from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.rules.vms.protection import unreplicated_disks
 from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -331,35 +332,50 @@ def _files(cluster: Cluster) -> State:
     return found
 
 
-def _held(one: VirtualMachine | Snapshot, claims: Any, notes: str) -> State:
-    memory = one.memory.settings
+def _processors_memory_and_notes(vm: VirtualMachine) -> State:
+    memory = vm.memory.settings
     dynamic = {"Minimum": memory.least_bytes, "Maximum": memory.most_bytes, "Buffer": memory.buffer_percent}
     return {
         "memory": {"Startup": memory.startup_bytes, "DynamicMemoryEnabled": memory.dynamic}
         | {"Priority": memory.weight // 100}
         | (dynamic if memory.dynamic else {}),
         "processor": {
-            "Count": one.vcpus,
-            "RelativeWeight": claims.weight,
-            "Reserve": claims.reserve_percent,
-            "Maximum": claims.limit_percent,
-            "CompatibilityForMigrationEnabled": one.processor_compatibility,
-            "CompatibilityForMigrationMode": "MinimumFeatureSet"
-            if getattr(one, "minimum_features", False)
-            else "CommonClusterFeatureSet",
+            "Count": vm.vcpus,
+            "RelativeWeight": vm.scheduling.weight,
+            "Reserve": vm.scheduling.reserve_percent,
+            "Maximum": vm.scheduling.limit_percent,
+            "CompatibilityForMigrationEnabled": vm.processor_compatibility,
+            "CompatibilityForMigrationMode": "MinimumFeatureSet" if vm.minimum_features else "CommonClusterFeatureSet",
         },
-        "Notes": notes,
+        "Notes": vm.notes,
     }
 
 
-def _held_by_checkpoint(vm: VirtualMachine, checkpoint: Snapshot) -> State:
-    settings = checkpoint.held if checkpoint.held and checkpoint.has_all_settings else vm
-    return _held(checkpoint, settings.scheduling, settings.notes)
+def _other_settings(cluster: Cluster, vm: VirtualMachine) -> State:
+    pause = vm.storage_pause_seconds
+    return {
+        "CheckpointType": _word(checkpoint_type(cluster, vm).value),
+        "AutomaticCheckpointsEnabled": bool(vm.automatic_checkpoints),
+        "AutomaticStartAction": _word(vm.automatic.start.value),
+        "AutomaticStartDelay": vm.automatic.delay_seconds,
+        "AutomaticStopAction": _word(vm.automatic.stop.value),
+        "AutomaticCriticalErrorAction": "None" if pause == 0 else "Pause",
+        "AutomaticCriticalErrorActionTimeout": round(pause / 60) if pause else 30,
+        "dvds": _dvd_drives(vm),
+        "order": [_DEVICES[one] for one in start_order_of(vm.generation, vm.start_order)],
+        "services": [{"guid": guid, "Enabled": one not in vm.services_off} for one, (guid, _) in _SERVICES.items()],
+        "devices": sum(one.kind is DeviceKind.ASSIGNED for one in vm.devices),
+        "partitions": sum(one.kind is DeviceKind.PARTITION for one in vm.devices),
+    }
+
+
+def _held_by_checkpoint(cluster: Cluster, vm: VirtualMachine, checkpoint: Snapshot) -> State:
+    then = as_of_checkpoint(vm, checkpoint)
+    return _processors_memory_and_notes(then) | (_other_settings(cluster, then) if checkpoint.has_all_settings else {})
 
 
 def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
     """A VM of the mock cluster, or in one of its exports."""
-    pause = vm.storage_pause_seconds
     drives = [(_slot(disk), _base(vm, disk).path) for disk in vm.disks]
     return {
         "Name": vm.name,
@@ -368,15 +384,9 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
         "State": _word(vm.state.value),
         "Generation": vm.generation,
         "Version": f"{vm.version or cluster.profile.vm_version:.1f}",
-        "CheckpointType": _word(checkpoint_type(cluster, vm).value),
-        "AutomaticCheckpointsEnabled": bool(vm.automatic_checkpoints),
-        "AutomaticStartAction": _word(vm.automatic.start.value),
-        "AutomaticStartDelay": vm.automatic.delay_seconds,
-        "AutomaticStopAction": _word(vm.automatic.stop.value),
-        "AutomaticCriticalErrorAction": "None" if pause == 0 else "Pause",
-        "AutomaticCriticalErrorActionTimeout": round(pause / 60) if pause else 30,
         "ConfigurationLocation": drives[0][1].rpartition("\\")[0] if drives else "",
-        **_held(vm, vm.scheduling, vm.notes),
+        **_processors_memory_and_notes(vm),
+        **_other_settings(cluster, vm),
         "role": _role(cluster, vm) if vm.highly_available else None,
         "drives": [_drive(vm, disk) for disk in vm.disks],
         "controllers": vm.scsi_controller_count,
@@ -386,12 +396,7 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
             | {"guid": one.real_id}
             for one in vm.adapters
         ],
-        "dvds": _dvd_drives(vm),
         "ReplicationMode": _replication_mode(vm),
-        "order": [_DEVICES[one] for one in start_order_of(vm.generation, vm.start_order)],
-        "services": [{"guid": guid, "Enabled": one not in vm.services_off} for one, (guid, _) in _SERVICES.items()],
-        "devices": sum(one.kind is DeviceKind.ASSIGNED for one in vm.devices),
-        "partitions": sum(one.kind is DeviceKind.PARTITION for one in vm.devices),
         "checkpoints": [
             {
                 "Id": one.id,
@@ -404,7 +409,7 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
                     "files": [_base(vm, disk).path for disk in one.disks],
                 },
                 "hasMemory": bool(one.memory_bytes),
-                "held": _held_by_checkpoint(vm, one),
+                "held": _held_by_checkpoint(cluster, vm, one),
             }
             for one in shown(vm.snapshots)
         ],

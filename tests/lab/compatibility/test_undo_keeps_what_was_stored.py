@@ -64,6 +64,18 @@ def test_undo_and_redo_end_with_what_the_release_has_stored(name: str, tmp_path:
         assert belongings(lab.record()) == stored
 
 
+def test_replay_gives_checkpoints_and_clones_the_settings_that_were_stored(tmp_path: Path) -> None:
+    path = copy_of("copied-controller-0.12.hvlab", tmp_path)
+    with driven(path) as lab:
+        controller, _, *clones = lab.record().vms
+    keep_only_first_states(path)
+    with driven(path) as lab:
+        assert lab.answer(lab.session.undo()).problems == ()
+        replayed_controller, _, *replayed_clones = lab.record().vms
+    assert (replayed_controller, replayed_clones) == (controller, clones)
+    assert len(clones) == 2
+
+
 @pytest.mark.parametrize("name", [ATTACHED_AGAIN, CONTINUED])
 def test_undoing_a_note_changes_nothing_else(name: str, tmp_path: Path) -> None:
     with driven(copy_of(name, tmp_path)) as lab:

@@ -80,7 +80,7 @@ TABLE: dict[str, dict[str, str]] = {
         "REFUSED pass-through": f"{CHECKPOINTS} move-storage copy import-saved",
     },
     "shared disk": {"REFUSED shared-disk": f"{CHECKPOINTS} move-storage", "shared-disk": "export copy"},
-    "local disc": {"REFUSED local-dvd": "live quick move", **TIED},
+    "local disc": {"REFUSED local-dvd": "live quick move", "disc-ejected": "copy", **TIED},
 }
 """For each device or service, the problems that it brings, and the jobs that get each. All other jobs get none."""
 

@@ -16,7 +16,7 @@ from pytestqt.qtbot import QtBot
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
@@ -188,7 +188,7 @@ def test_cards_graph_and_tasks_agree_with_the_imported_copy(
     assert [step.state for step in dialog.steps.steps] == [StepState.DONE] * 3
     assert [row.old for row in shown] == [original.guid, original.adapters[0].mac, sid_of(original)]
     assert [row.new for row in shown] == [made.guid, made.adapters[0].mac, sid_of(made)]
-    assert all(row.old != row.new for row in shown)
+    assert [row.old != row.new for row in shown] == [True, True, not original.guest.is_domain_controller]
     took_seconds = (run.start.ended_ns - run.part.task.asked_ns) / 1e9
     assert took_seconds == pytest.approx(forecast.duration_seconds, rel=0.02)
     _, *layers = chart_of(dialog).curves
@@ -388,6 +388,28 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
 
 
 @pytest.mark.thorough
+def test_copy_of_a_domain_controller_is_neither_generalized_nor_connected(qtbot: QtBot, furnished: Furnish) -> None:
+    controller = replace(_off(1), guest=Guest(is_domain_controller=True))
+    app = furnished(storage_record(_off(0), controller))
+    right_click(qtbot, app, vm_ref(controller.id), IMPORT)
+    dialog = visible_widget(app, ImportDialog)
+    form = dialog.form
+    _says(qtbot, dialog, "domain controller")
+    assert (form.generalised.value, form.generalised.isEnabled()) == (False, False)
+    assert "domain controllers" in form.generalised.toolTip()
+    assert form.connect_anyway.isVisible()
+    form.connect_anyway.value = True
+    _pick(qtbot, dialog, "VM00")
+    assert (form.generalised.value, form.generalised.isEnabled()) == (True, True)
+    _pick(qtbot, dialog, "VM01")
+    assert (form.generalised.value, form.connect_anyway.value) == (False, False)
+    _says(qtbot, dialog, "domain controller")
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    made = _named(app, dialog.job.new_vms[0].name)
+    assert (made.adapters[0].network, sid_of(made)) == (None, sid_of(controller))
+
+
 def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1, is_template=True), _off(2, is_template=True)))
     select_object(app, node_ref(1))

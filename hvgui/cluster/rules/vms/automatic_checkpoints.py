@@ -49,11 +49,13 @@ def _qualifies_for_checkpoint(vm: VirtualMachine) -> bool:
     return bool(vm.disks) and not any(disk.shared or disk.kind is DiskKind.PHYSICAL for disk in vm.disks)
 
 
-def with_automatic_checkpoint(vm: VirtualMachine, now_ns: int) -> VirtualMachine:
+def with_automatic_checkpoint(vm: VirtualMachine, now_ns: int, *, holds_few_settings: bool = False) -> VirtualMachine:
     """Return a VM with the checkpoint that its boot takes, which never has memory."""
     disks = tuple(disk if disk.path else replace(disk, path=unread_file(vm, disk)) for disk in vm.disks)
     name = f"Automatic Checkpoint - {vm.name} - ({format_clock(now_ns)})"
-    return with_new_checkpoint(replace(vm, disks=disks), name, now_ns, is_automatic=True)
+    return with_new_checkpoint(
+        replace(vm, disks=disks), name, now_ns, is_automatic=True, holds_few_settings=holds_few_settings
+    )
 
 
 def checkpoint_merged_by_stop(cluster: Cluster, vm: VirtualMachine) -> Snapshot | None:

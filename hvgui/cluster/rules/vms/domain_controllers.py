@@ -25,3 +25,10 @@ def may_be_controller(vm: VirtualMachine) -> bool:
     # A domain's only controller often has no number.
     name = name_stem(vm) or vm.name.partition(".")[0].casefold()
     return not vm.guest.is_no_controller and _CONTROLLER.search(name) is not None
+
+
+def advice_for_twin(*, may_be_controller: bool) -> str:
+    """Return what to do about a Windows guest with the identity of another one. Sysprep can't help a controller."""
+    if may_be_controller:
+        return "Keep the copy of a domain controller off the original's network."
+    return "Generalize it with Sysprep before both run in the same network."

@@ -7,14 +7,25 @@ from msgspec.structs import replace
 from hvgui.cluster.records.snapshots import HeldSettings, Snapshot, TakenOf
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vms.carried_fields import settings_to_hold
 
 _DIFFERENCING_EXTENSIONS = {"vhdx": "avhdx", "avhdx": "avhdx"}
 
 
 def with_new_checkpoint(
-    vm: VirtualMachine, name: str, now_ns: int, memory_bytes: int = 0, *, is_automatic: bool = False
+    vm: VirtualMachine,
+    name: str,
+    now_ns: int,
+    memory_bytes: int = 0,
+    *,
+    is_automatic: bool = False,
+    holds_few_settings: bool = False,
 ) -> VirtualMachine:
-    """Return a VM that is based on a new checkpoint. Each of its disks must have a path."""
+    """Return a VM that is based on a new checkpoint. Each of its disks must have a path.
+
+    `holds_few_settings` is for replays: see `legacy_engine_rules.py`.
+    """
+    held = settings_to_hold(vm)
     number = vm.last_snapshot + 1
     checkpoint = Snapshot(
         id=number,
@@ -27,7 +38,7 @@ def with_new_checkpoint(
         memory_bytes=memory_bytes,
         seen_features=vm.seen_features,
         processor_compatibility=vm.processor_compatibility,
-        held=_settings_to_keep(vm),
+        held=_without_later_settings(held) if holds_few_settings else held,
         taken_of=_taken_of(vm, memory_bytes),
         is_automatic=is_automatic,
     )
@@ -44,14 +55,9 @@ def _taken_of(vm: VirtualMachine, memory_bytes: int) -> TakenOf:
     return TakenOf.RUNNING if vm.state.holds_memory else TakenOf.SAVED
 
 
-def _settings_to_keep(vm: VirtualMachine) -> HeldSettings:
+def _without_later_settings(held: HeldSettings) -> HeldSettings:
     return HeldSettings(
-        adapters=vm.adapters,
-        guest=vm.guest,
-        scheduling=vm.scheduling,
-        notes=vm.notes,
-        scsi_controllers=vm.scsi_controller_count,
-        booted_vendor=vm.booted_vendor,
+        held.adapters, held.guest, held.scheduling, held.notes, held.scsi_controllers, held.booted_vendor
     )
 
 

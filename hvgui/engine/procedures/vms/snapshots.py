@@ -29,7 +29,6 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.snapshots import (
-    HeldSettings,
     Snapshot,
     by_id,
     children,
@@ -41,12 +40,12 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.rules.knowledge.corrected_records import with_demand
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.legacy_engine_rules import jobs_have_short_routes
+from hvgui.cluster.rules.legacy_engine_rules import checkpoints_hold_few_settings, jobs_have_short_routes
 from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, merging_offload
 from hvgui.cluster.rules.storage.storage_access import Access, disk_access
 from hvgui.cluster.rules.storage.volume_space import summed_by_place
+from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.rules.vms.new_checkpoint import disks_above_snapshot, with_new_checkpoint
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -192,7 +191,10 @@ def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> N
     """Add a snapshot that keeps the VM's present disks, and give the VM new differencing disks on top of them."""
     if any(not disk.path for disk in vm.disks):
         vm = replace(vm, disks=tuple(disks.with_path(world, vm, disk) for disk in vm.disks))
-    record_updates.keep_vm(world, with_new_checkpoint(vm, name, world.now_ns, memory_bytes))
+    holds_few = checkpoints_hold_few_settings(world.cluster)
+    record_updates.keep_vm(
+        world, with_new_checkpoint(vm, name, world.now_ns, memory_bytes, holds_few_settings=holds_few)
+    )
     for disk in vm.disks[:1]:
         occupy_files(world, disk, memory_bytes)
 
@@ -213,47 +215,20 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
     for disk in vm.disks:
         occupy_files(world, disk, -disk.file_bytes)
     number = vm.last_snapshot + 1
-    # The demand is a share of the startup memory, so rescale it to stay the same in bytes.
-    load = with_demand(vm.load, vm.memory.settings.startup_bytes / snapshot.memory.settings.startup_bytes)
     restored = replace(
-        vm,
-        state=VmState.SAVED if snapshot.memory_bytes else VmState.OFF,
-        saved_bytes=snapshot.memory_bytes,
-        assigned_bytes=0,
-        vcpus=snapshot.vcpus,
-        memory=snapshot.memory,
-        load=load,
-        seen_features=snapshot.seen_features if snapshot.memory_bytes else (),
-        processor_compatibility=snapshot.processor_compatibility,
+        as_of_checkpoint(vm, snapshot),
         disks=tuple(disks_above_snapshot(disk, number) for disk in snapshot.disks),
         current_snapshot=snapshot.id,
         last_snapshot=number,
     )
+    if snapshot.held is not None:
+        restored = replace(restored, adapters=_restored_adapters(world.cluster, vm, snapshot.held.adapters))
     # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
-    record_updates.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, restored), snapshot.held))
+    record_updates.keep_vm(world, _without_leaves(world, restored))
     world.pending.vm_changed(vm_id)
     text = f"{vm.name} was returned to '{snapshot.name}' and is {label(restored.state)}. Start it to continue"
     world.log_event("snapshot-applied", text, vm=vm.id, node=vm.owner)
     return text
-
-
-def _with_settings(cluster: Cluster, vm: VirtualMachine, held: HeldSettings | None) -> VirtualMachine:
-    """Return the VM with the settings in the snapshot. Older snapshots contain none."""
-    if held is None:
-        return vm
-    if held.has_only_adapters:
-        return replace(vm, adapters=_restored_adapters(cluster, vm, held.adapters))
-    # A copy's snapshots from before the copy don't record its original.
-    guest = replace(held.guest, identity=held.guest.identity or vm.guest.identity)
-    return replace(
-        vm,
-        adapters=_restored_adapters(cluster, vm, held.adapters),
-        guest=guest,
-        scheduling=held.scheduling,
-        notes=held.notes,
-        scsi_controllers=held.scsi_controllers,
-        booted_vendor=held.booted_vendor,
-    )
 
 
 def _restored_adapters(

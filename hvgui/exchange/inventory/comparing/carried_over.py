@@ -6,48 +6,24 @@ VMs are matched by ID, and everything else by name.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
 from typing import Any
 
-from msgspec.structs import fields, replace
+from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.past_readings import ClusterFacts
 from hvgui.cluster.records.vm_settings import LoadCurve
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.knowledge.legacy_gaps import with_coded_doubt
 from hvgui.cluster.values.ids import SanId
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.comparing.setting_facts import FAILOVER_SETTINGS
+from hvgui.exchange.inventory.comparing.kept_vm_settings import KeptVmSettings, MatchedObjects, translated_ids
 from hvgui.exchange.inventory.sections.roles_and_rules import without_dependency_cycles
 from hvgui.requests.vms.settings import LONGEST_NOTES
 
 SettingCarrier = Callable[[ClusterRecord], ClusterRecord]
 """Returns the newer cluster with one of the lab's settings."""
-
-ROLE_FIELDS: dict[str, tuple[str, ...]] = {
-    "priority": ("priority",),
-    "preferred_owners": ("preferred owners",),
-    "possible_owners": ("possible owners",),
-    "anti_affinity": ("anti-affinity",),
-    "failover": tuple(FAILOVER_SETTINGS),
-    "move_type": ("move type",),
-    "resiliency_seconds": ("vm resiliency period",),
-    "migration_networks": ("migration networks",),
-    # A reading has this value only if it names a site.
-    "preferred_site": (),
-    "start_delay_seconds": (),
-}
-"""The fields of a clustered VM that are copied, each with the facts that prevent that if they were read."""
-VM_FIELDS: dict[str, tuple[str, ...]] = {
-    "storage_pause_seconds": ("storage pause",),
-    "start_order": (),
-    "is_template": (),
-    "tags": (),
-}
-"""The fields that are copied for any VM, in the form of `ROLE_FIELDS`."""
-_DEFAULTS = {field.name: field.default for field in fields(VirtualMachine)}
 
 
 class LabSettings:
@@ -63,12 +39,13 @@ class LabSettings:
         self._lab_vms = {new.id: old for old in lab.vms if (new := by_guid.get(old.guid.lower()))}
         self._vm_ids = {old.id: new for new, old in self._lab_vms.items()}
         self._node_ids = _new_ids(lab.nodes, newer.nodes)
-        self._network_ids = _new_ids(lab.networks, newer.networks)
         self._volume_ids = _new_ids(lab.volumes, newer.volumes)
+        matched = MatchedObjects(self._lab_vms, self._node_ids, _new_ids(lab.networks, newer.networks))
+        self._of_vms = KeptVmSettings(lab, newer, matched, self._was_read)
 
     def carriers(self) -> Iterator[SettingCarrier]:
         """Yield one function for each setting, so that the caller can skip those that were only tried as a fix."""
-        yield from (partial(self._with_vm_field, field) for field in (*ROLE_FIELDS, *VM_FIELDS))
+        yield from self._of_vms.carriers()
         yield from (self._with_sites, self._with_rules, self._with_sets)
         yield lambda newer: replace(newer, load_watch=self._lab.load_watch)
 
@@ -103,28 +80,6 @@ class LabSettings:
             vms.append(vm if lab_vm is None else changed(vm, lab_vm))
         return replace(newer, vms=tuple(vms))
 
-    def _with_vm_field(self, field: str, newer: ClusterRecord) -> ClusterRecord:
-        facts = (ROLE_FIELDS | VM_FIELDS)[field]
-        # Up to 2008 R2, each VM gets the order of networks that was read of the cluster.
-        if field == "migration_networks" and self._was_read("cluster", "", facts[0]):
-            return newer
-
-        def with_field(vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
-            if getattr(vm, field) != _DEFAULTS[field] or any(self._was_read("VM", vm.guid, fact) for fact in facts):
-                return vm
-            if getattr(old, field) == _DEFAULTS[field] or not _can_have(vm, field):
-                return vm
-            return replace(vm, **{field: self._with_new_ids(field, getattr(old, field))})
-
-        return self._with_vms(newer, with_field)
-
-    def _with_new_ids(self, field: str, value: Any) -> object:
-        if field in ("preferred_owners", "possible_owners"):
-            return _translated_ids(value, self._node_ids) or _DEFAULTS[field]
-        if field == "migration_networks":
-            return _translated_ids(value, self._network_ids)
-        return value
-
     def _with_sites(self, newer: ClusterRecord) -> ClusterRecord:
         """Add the fault domains of the nodes, the preferred site, and the site of the same witness."""
         lab_nodes = {self._node_ids[old.id]: old for old in self._lab.nodes if old.id in self._node_ids}
@@ -152,8 +107,8 @@ class LabSettings:
             rules = (
                 replace(
                     rule,
-                    vms=_translated_ids(rule.vms, self._vm_ids),
-                    volumes=_translated_ids(rule.volumes, self._volume_ids),
+                    vms=translated_ids(rule.vms, self._vm_ids),
+                    volumes=translated_ids(rule.volumes, self._volume_ids),
                 )
                 for rule in in_lab.rules
             )
@@ -164,24 +119,14 @@ class LabSettings:
         has_sets = capabilities(newer.profile).features.group_sets
         if not has_sets or "group set" not in self._unread or newer.group_sets.sets:
             return newer
-        sets = (replace(group, vms=_translated_ids(group.vms, self._vm_ids)) for group in self._lab.group_sets.sets)
+        sets = (replace(group, vms=translated_ids(group.vms, self._vm_ids)) for group in self._lab.group_sets.sets)
         return replace(newer, group_sets=without_dependency_cycles(tuple(sets), Findings()))
-
-
-def _can_have(vm: VirtualMachine, field: str) -> bool:
-    if field == "is_template":
-        return vm.state is VmState.OFF
-    return vm.highly_available or field not in ROLE_FIELDS
 
 
 def _new_ids(old: Sequence[Any], new: Sequence[Any]) -> dict[Any, Any]:
     """Return the ID in the newer cluster for the ID of each of the lab's objects that is still there."""
     by_name = {record.name.casefold(): record.id for record in new}
     return {record.id: by_name[record.name.casefold()] for record in old if record.name.casefold() in by_name}
-
-
-def _translated_ids(ids: Sequence[Any], new_ids: dict[Any, Any]) -> tuple[Any, ...]:
-    return tuple(new_ids[old] for old in ids if old in new_ids)
 
 
 def _merged_notes(read: str, in_lab: str, read_before: str) -> str:

@@ -14,6 +14,7 @@ from hvgui.cluster.records.tasks import Phase, Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.pool_health import drive_name
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.assumed_marker import marked
@@ -207,12 +208,19 @@ def conflict_text(cluster: Cluster, vm: VirtualMachine) -> str:
     """Describe the conflict of a running VM with its copies and how to solve it. Empty if there is none."""
     if not is_in_conflict(cluster, vm):
         return ""
-    return tr(
-        "The computer name {name} and the SID are also used by {others} in the same network. Generalize the "
-        "guest with Sysprep, or shut it down.",
+    conflict = tr(
+        "The computer name {name} and the SID are also used by {others} in the same network.",
         name=computer_name_of(vm),
         others=_names_of(cluster, duplicate_guests(cluster, vm)),
     )
+    if _may_be_controllers(cluster, vm):
+        return f"{conflict} {tr('Disconnect the copy, or shut it down.')}"
+    return f"{conflict} {tr('Generalize the guest with Sysprep, or shut it down.')}"
+
+
+def _may_be_controllers(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM and its copies may be domain controllers, which Sysprep doesn't support."""
+    return may_be_controller(vm) or any(may_be_controller(cluster.vms[other]) for other in copies_of(cluster, vm))
 
 
 def conflict_in_short(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -230,6 +238,8 @@ def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
     named = _names_of(cluster, others)
     if is_in_conflict(cluster, vm):
         return tr("{others} (conflict with those that are running in the same network)", others=named)
+    if _may_be_controllers(cluster, vm):
+        return tr("{others} (never run both in the same network)", others=named)
     return tr("{others} (run Sysprep before both run in the same network)", others=named)
 
 

@@ -95,6 +95,8 @@ class ImportStep(KindOfNewVmStep[ImportVm]):
     def limits(self, request: ImportVm, cluster: Cluster) -> Iterator[Problem]:
         if not request.copies or not request.incoming(cluster).is_twin:
             yield only_as_runbook("import a VM other than as an unchanged copy with a new ID")
+        elif request.export.devices or request.export.virtual_sans:
+            yield only_as_runbook("copy a VM with a GPU, an assigned device or Fibre Channel")
 
     def removes_own_creation(self, line: str, step: RunbookStep) -> bool:
         # The script only has its own new VM, whose memory came with the export.

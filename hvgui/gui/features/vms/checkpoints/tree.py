@@ -212,8 +212,11 @@ def settings_lines(cluster: Cluster, vm: VirtualMachine, checkpoint: Snapshot) -
     elif checkpoint.held.has_only_adapters:
         networks = ((adapter.name, _adapter_text(cluster, adapter)) for adapter in checkpoint.held.adapters)
         other_settings = (*networks, *_missing_settings_lines(checkpoint))
+    elif checkpoint.has_all_settings:
+        the_rest = (tr("Other settings"), tr("All of Hyper-V's are included."))
+        other_settings = (*_held_lines(cluster, checkpoint.held), the_rest)
     else:
-        other_settings = _held_lines(cluster, checkpoint.held)
+        other_settings = (*_held_lines(cluster, checkpoint.held), *_missing_settings_lines(checkpoint))
     return (
         (tr("Taken"), taken_text(checkpoint)),
         (tr("State"), kind_text(checkpoint)),

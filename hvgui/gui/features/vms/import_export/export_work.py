@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot, by_id, checkpoints_below, files
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.export.plan import ExportPlan, export_folder, plan_export
 from hvgui.exchange.export.writing import export_vm
@@ -126,16 +127,9 @@ def cluster_as_of(cluster: Cluster, vm: VmId, snapshot: int) -> Cluster:
 
 def _as_of(vm: VirtualMachine, checkpoint: Snapshot) -> VirtualMachine:
     return replace(
-        vm,
+        as_of_checkpoint(vm, checkpoint),
         name=f"{vm.name} - {checkpoint.name}",
-        state=VmState.SAVED if checkpoint.memory_bytes else VmState.OFF,
-        saved_bytes=checkpoint.memory_bytes,
-        assigned_bytes=0,
         task=None,
-        vcpus=checkpoint.vcpus,
-        memory=checkpoint.memory,
-        processor_compatibility=checkpoint.processor_compatibility,
-        disks=checkpoint.disks,
         snapshots=checkpoints_below(vm.snapshots, checkpoint.parent)[::-1],
         current_snapshot=checkpoint.parent,
     )

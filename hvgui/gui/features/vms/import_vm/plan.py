@@ -300,7 +300,7 @@ class CopyPlanning:
             return (busy_problem(self._cluster, original, task),)
         if problem := copy_problem(self._cluster, original):
             return (problem,)
-        return hardware_warnings(self._cluster, original)
+        return hardware_warnings(original)
 
     def _import_of(self, export: FoundVm, name: str, node: NodeId, folder: str) -> tuple[ImportVm, tuple[Problem, ...]]:
         choices = self._choices
