@@ -363,8 +363,7 @@ class _ImportPlanner:
             self._place(disk, vm.name)
         names = (*self._found_vm.held_networks, *[()] * len(original.snapshots))
         tree = tuple(
-            self._snapshot(snapshot, networks, vm)
-            for snapshot, networks in zip(vm.snapshots, names, strict=False)
+            self._snapshot(snapshot, networks, vm) for snapshot, networks in zip(vm.snapshots, names, strict=False)
         )
         return replace(vm, disks=self._moved(original.disks, vm), snapshots=tree)
 
