@@ -2,7 +2,7 @@
 
 python3 packaging/bootstrap.py run [hvgui ARGUMENTS]          open the window
 python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run the tests, mypy, ruff and the import contracts
-python3 packaging/bootstrap.py test -m thorough               run the slow tests that this leaves to CI
+python3 packaging/bootstrap.py test --all                     also run the tests that this leaves to CI and to a release
 python3 packaging/bootstrap.py coverage [pytest ARGUMENTS]    run all tests and measure their coverage
 python3 packaging/bootstrap.py prepare [run|test]             only install what run or test needs
 

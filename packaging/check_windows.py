@@ -33,7 +33,7 @@ Parts = dict[str, Callable[[], str | None]]
 """Checks by name. Each returns details for the summary, if it has any, or raises SetupError."""
 
 QUICK_TESTS = ("-m", "not thorough")
-ALL_TESTS = ("-m", "thorough or not thorough")
+ALL_TESTS = ("--all",)
 DIALOG_STORIES = (
     "tests/stories/test_four_dialogs.py",
     "tests/stories/migration/test_live_migration.py",

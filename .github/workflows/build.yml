@@ -36,7 +36,7 @@ jobs:
         shell: powershell
         run: Import-Module PSScriptAnalyzer -MinimumVersion 1.18
       - name: Run all tests, mypy, ruff and the import contracts
-        run: python packaging/bootstrap.py test -m "thorough or not thorough"
+        run: python packaging/bootstrap.py test --all
 
   build:
     strategy:

@@ -76,7 +76,7 @@ def run(arguments: list[str]) -> int:
 
 
 def test(arguments: list[str]) -> int:
-    """Run the checks and the tests that aren't marked as thorough. pytest's summary ends the output."""
+    """Run the checks and the tests of the center, or those that the arguments select. pytest's summary comes last."""
     virtual_env = prepare("test")
     if arguments or os.environ.get("CI"):
         has_passed = _test_after_checks(virtual_env, arguments)
@@ -88,21 +88,22 @@ def test(arguments: list[str]) -> int:
 def _test_after_checks(virtual_env: Environment, arguments: list[str]) -> bool:
     """Run tests that may end sooner than mypy, or whose failures nobody can repeat at once."""
     python = str(virtual_env.python)
+    # A path also selects its extended tests. Of two `-m`, pytest takes the last.
+    selection = ["-m", "not thorough", *arguments] if arguments else []
     # Collecting compiles the tests and the program. Otherwise each process of pytest would do that for itself.
     collect = [python, "-m", "pytest", "--collect-only", "--quiet", *arguments]
     is_code_sound = _check_code(virtual_env, meanwhile=collect)
-    # Of two `-m`, pytest takes the last.
-    return _pytest(python, ["-m", "not thorough", *arguments]) and is_code_sound
+    return _pytest(python, selection) and is_code_sound
 
 
 def _test_beside_checks(virtual_env: Environment) -> bool:
-    """Run all quick tests, without a core that waits for mypy."""
+    """Run the tests of the center, without a core that waits for mypy."""
     python = str(virtual_env.python)
     with ThreadPoolExecutor(1) as thread:
         is_code_sound = thread.submit(_check_code, virtual_env)
         subprocess.run([python, "-m", "tests.harness.compile_sources"], cwd=ROOT, check=False)
         # pytest would take most of a minute to rewrite all assertions, so a failure shows its variables instead.
-        return _pytest(python, ["-m", "not thorough", "--assert=plain", "--showlocals"]) and is_code_sound.result()
+        return _pytest(python, ["--assert=plain", "--showlocals"]) and is_code_sound.result()
 
 
 def _check_code(virtual_env: Environment, meanwhile: list[str] | None = None) -> bool:
@@ -115,9 +116,7 @@ def _check_code(virtual_env: Environment, meanwhile: list[str] | None = None) ->
 def coverage(arguments: list[str]) -> int:
     """Run all tests with coverage measurement. Prints a table, and writes an HTML report to build/coverage."""
     python = str(prepare("test,coverage").python)
-    if _pytest(
-        python, ["-m", "thorough or not thorough", "--cov", "--cov-report=term", "--cov-report=html", *arguments]
-    ):
+    if _pytest(python, ["--all", "--cov", "--cov-report=term", "--cov-report=html", *arguments]):
         return 0
     return 1
 

@@ -319,7 +319,7 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     checked.clear()
     monkeypatch.delenv("CI")
     assert commands.main(["test"], "") == (0 if failing in ("win32", "darwin", "") else 1)
-    assert last.replace("-x", "--assert=plain --showlocals") in checked
+    assert last.replace("-m not thorough -x", "--assert=plain --showlocals") in checked
     assert [words for words in checked if "mypy" in words] == mypy[:1]
 
 
@@ -349,14 +349,7 @@ def test_coverage_runs_only_pytest_with_its_reports(monkeypatch: pytest.MonkeyPa
     assert commands.main(["coverage", "tests/cli"], "") == code
     assert extras == ["test,coverage"]
     (line,) = ran
-    assert line[-6:] == [
-        "-m",
-        "thorough or not thorough",
-        "--cov",
-        "--cov-report=term",
-        "--cov-report=html",
-        "tests/cli",
-    ]
+    assert line[-5:] == ["--all", "--cov", "--cov-report=term", "--cov-report=html", "tests/cli"]
 
 
 @pytest.mark.skipif(not (ROOT / ".pre-commit-config.yaml").exists(), reason="this isn't a complete checkout")

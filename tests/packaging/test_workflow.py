@@ -44,7 +44,7 @@ def test_packages_wait_only_for_the_quick_tests_of_their_system(workflow: dict[s
 def test_publishing_waits_for_all_tests(workflow: dict[str, Any]) -> None:
     jobs = workflow["jobs"]
     assert jobs["release"]["needs"] == ["test", "build"]
-    assert jobs["test"]["steps"][-1]["run"].endswith('test -m "thorough or not thorough"')
+    assert jobs["test"]["steps"][-1]["run"].endswith("test --all")
 
 
 def test_check_of_hyper_v_blocks_no_release_and_is_not_published(workflow: dict[str, Any]) -> None:
