@@ -51,6 +51,7 @@ PLACES = (
 )
 
 
+@pytest.mark.checklist
 def test_every_field_has_a_kind() -> None:
     new = [name for name in VirtualMachine.__struct_fields__ if name not in VM_FIELDS]
     questions = "\n".join(f"  {place.question} See {place.code.__name__}." for place in PLACES)
@@ -58,6 +59,7 @@ def test_every_field_has_a_kind() -> None:
     assert VM_FIELDS.keys() == set(VirtualMachine.__struct_fields__)
 
 
+@pytest.mark.checklist
 def test_checkpoints_can_store_every_setting_of_hyper_v() -> None:
     stored = {*Snapshot.__struct_fields__, *HeldSettings.__struct_fields__}
     new = [name for name in fields_of_kind(FieldKind.CONFIGURATION, FieldKind.EXCLUSIVE) if name not in stored]

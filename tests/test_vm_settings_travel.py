@@ -161,6 +161,7 @@ def lab(tmp_path: Path) -> Lab:
     return Lab(read(tmp_path))
 
 
+@pytest.mark.checklist
 def test_the_vm_of_these_tests_gets_every_setting(lab: Lab) -> None:
     changed = set_hyper_v(lab) | set_the_rest(lab)
     assert changed | SET_BY_THE_READING == set(SETTINGS), "Set each new setting in one of the lists of this file."

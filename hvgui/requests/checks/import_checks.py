@@ -342,7 +342,10 @@ def _twin_warning(incoming: IncomingVm) -> Problem:
     if incoming.may_be_controller:
         remedy = advice_for_twin(may_be_controller=True)
     if incoming.stays_disconnected:
-        return warning("not-generalised", f"{vm.name} stays off the network, because it has {identity}.", remedy)
+        text = f"{vm.name} stays off the network, because it has {identity}."
+        if shown(vm.snapshots):
+            text += " Applying one of its checkpoints can connect it."
+        return warning("not-generalised", text, remedy)
     return warning("not-generalised", f"{vm.name} will be on the network with {identity}.", remedy)
 
 

@@ -23,6 +23,7 @@ from hvgui.gui.model.labels.vms import conflict_text, copy_text
 from hvgui.requests.conditions.importing import IMPORT
 from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, ImportVm
 from hvgui.requests.vms.lifecycle import StartVm
+from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.clusters.small_cluster import CLIENTS
 from tests.harness.engine.engine_world import Lab, guest
 from tests.harness.engine.storage_labs import disk, storage_record
@@ -127,3 +128,13 @@ def test_controller_is_only_generalized_in_the_replay_of_an_earlier_version() ->
     for generalised in (True, False):
         incoming = CloneVm(ORIGINAL, "COPY", NEW_ID, generalised=generalised).incoming(cluster)
         assert (incoming.is_generalized, incoming.stays_disconnected) == (generalised, False)
+
+
+@pytest.mark.parametrize(("way", "has_checkpoint"), [("clone", False), ("import", True)])
+def test_copy_that_stays_disconnected_warns_of_its_checkpoints(way: str, has_checkpoint: bool, tmp_path: Path) -> None:
+    lab = lab_with("DC01", is_controller=True)
+    lab.ask(TakeSnapshot(ORIGINAL, "Before"))
+    lab.until_quiet()
+    request = copy_request(way, lab, tmp_path, generalised=False, connect_anyway=None)
+    (twin,) = (problem for problem in request.check(lab.world.cluster) if problem.code == "not-generalised")
+    assert ("checkpoints can connect it" in twin.message) is has_checkpoint
