@@ -10,13 +10,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, growth_at_start, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.harm import NO_ROOM_MEANWHILE
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
-from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
 from hvgui.cluster.rules.vms.domain_controllers import advice_for_twin
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
@@ -71,7 +71,7 @@ def import_problems(cluster: Cluster, incoming: IncomingVm, new_vm_problems: Ite
         *node_problems(cluster, incoming.vm, incoming.vm.owner),
         *_folder_problems(cluster, incoming),
         *_real_cluster_problems(cluster, incoming),
-        *space_problems(cluster, needs_by_place(cluster, incoming.vm)),
+        *space_problems(cluster, _needs_once_started(cluster, incoming)),
         *_start_problems(cluster, incoming),
         *_tpm_problems(cluster, incoming.vm),
         *_saved_memory_problems(cluster, incoming),
@@ -253,6 +253,19 @@ def _unless_size_is_assumed(cluster: Cluster, incoming: IncomingVm, problem: Pro
     lacks = (shortage(cluster, *need) for need in needs_by_place(cluster, incoming.vm).items())
     missing_bytes = max(lack.missing_bytes for lack in lacks if lack)
     return with_assumed_disk_size(cluster, incoming.original, missing_bytes, problem)
+
+
+def _needs_once_started(cluster: Cluster, incoming: IncomingVm) -> Mapping[StoragePlace, int]:
+    """Return the space of a new VM's files, with the memory file of its first start, as the list of volumes counts."""
+    needs = needs_by_place(cluster, incoming.vm)
+    place = memory_file_place(cluster, incoming.vm)
+    # `first_start_warnings` speaks for a node's drive, and for a memory file that doesn't fit.
+    if not incoming.then_start or place is None or place.volume is None:
+        return needs
+    with_file_bytes = needs[place] + growth_at_start(cluster.profile, incoming.vm)
+    if shortage(cluster, place, with_file_bytes) is None:
+        needs[place] = with_file_bytes
+    return needs
 
 
 def space_problems(cluster: Cluster, needs: Mapping[StoragePlace, int]) -> Iterator[Problem]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
@@ -25,6 +26,8 @@ from tests.harness.answers.left_behind import (
     static_vm,
     two_full_nodes,
 )
+from tests.harness.inventories import measured_inventories
+from tests.harness.inventories.places_with_space import inventory_with, lab_from
 
 FAILOVER, MEMORY, SPACE = StandingQuestion
 GB_A_DAY = 86_400 * 1e6 / GIB
@@ -114,6 +117,21 @@ def test_migration_onto_a_shared_peak_names_what_the_guests_then_get() -> None:
     assert SPACE not in row_of(forecast), "a migration doesn't touch the space"
 
 
+@pytest.mark.parametrize(
+    ("maximum_gb", "rating", "words"),
+    [(16, Rating.GOOD, "N2 has enough memory for any peak"), (1_024, Rating.UNKNOWN, "The peak on N2 isn't known")],
+)
+def test_peak_that_was_not_measured_only_gets_a_check_mark_if_the_maximum_fits(
+    maximum_gb: int, rating: Rating, words: str, tmp_path: Path
+) -> None:
+    limits = {"DynamicMemoryEnabled": True, "MemoryMinimum": GIB, "MemoryMaximum": maximum_gb * GIB}
+    lab = lab_from(measured_inventories.inventory(measured_inventories.vm(1, MemoryDemand=6 * GIB, **limits)), tmp_path)
+
+    answer = row_of(lab.forecast("live-migrate", vm="VM1", to="N2"))[MEMORY]
+
+    assert (answer.rating, answer.short_text) == (rating, words)
+
+
 def test_guests_that_take_turns_do_not_warn() -> None:
     vms = dynamic_vm("DAY", "A", 6, 40, 14) + dynamic_vm("NIGHT", "B", 6, 40, 2)
     lab = lab_of(nodes_of("ABC") + vms)
@@ -201,3 +219,14 @@ def test_growth_that_was_not_read_gets_no_check_mark_and_no_color() -> None:
     (answer,) = forecast.brief.afterward
     assert (answer.question, answer.rating, answer.after) == (SPACE, Rating.UNKNOWN, None)
     assert forecast.brief.code != SPACE.value
+
+
+@pytest.mark.parametrize(("then_start", "left"), [(False, "30 GB"), (True, "22 GB")])
+def test_space_that_a_copy_leaves_counts_its_memory_file(then_start: bool, left: str, tmp_path: Path) -> None:
+    # APP has 120 GB of disk files and 8 GB of memory.
+    lab = lab_from(inventory_with("volume", 150 * GIB, AutomaticStopAction="Save"), tmp_path)
+
+    forecast = lab.forecast("clone-vm", vm="APP", name="APP2", generalised=True, then_start=then_start)
+
+    (problem,) = (problem for problem in forecast.problems if problem.code == "little-room")
+    assert f"with {left} left" in problem.message

@@ -216,6 +216,20 @@ def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDial
     assert dialog.job.forecast_of(VmId(0)) is None, "a forecast over other links is no use"
 
 
+def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: OpenDialogs) -> None:
+    dialog = context.open(target=1)
+    form = dialog.page.form
+    cluster = context.bridge.cluster
+    assert not form.shows_old_memory
+
+    # As with Dynamic Memory, nothing announces a change.
+    cluster.put(small_vm(max(cluster.vms) + 1, 1))
+    assert form.shows_old_memory
+    dialog.page._follow_cluster()
+
+    assert not form.shows_old_memory
+
+
 def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))

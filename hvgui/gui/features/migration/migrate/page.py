@@ -123,6 +123,7 @@ class MigratePage(Page):
         codes_before = self._problem_codes()
         self.planner.refresh(self.form.choices)
         is_rating_old = is_drift_due(bridge.pace, bridge.time_ns - self._rated_ns, _RATING_SECONDS)
+        is_rating_old = is_rating_old or self.form.shows_old_memory
         if not (self._has_changed or is_rating_old or self._problem_codes() != codes_before):
             return
         if self.form.is_rating:
