@@ -49,6 +49,7 @@ class VolumeChooser(QListView):
         self._max_rows = max_rows
         self._folder = ""
         self._wanted: StoragePlace | None = None
+        self._pinned: StoragePlace | None = None
         self._is_offering = False
         self._texts = QStringListModel(self)
         self.setModel(self._texts)
@@ -80,6 +81,12 @@ class VolumeChooser(QListView):
         self._select_wanted()
         if self.currentIndex().row() != row_before:
             self.chosen_changed.emit()
+
+    def pin(self, place: StoragePlace | None) -> None:
+        """Show the place that the files get while the list is disabled, without a signal. None: the user's choice."""
+        if place != self._pinned:
+            self._pinned = place
+            self._select_wanted()
 
     def follow_folder(self, folder: str) -> None:
         """Select the drive of an entered folder, whenever one of a node's drives is selected."""
@@ -130,7 +137,7 @@ class VolumeChooser(QListView):
         self._is_offering = False
 
     def _wanted_row(self) -> int:
-        wanted = self._wanted or self.home
+        wanted = self._pinned or self._wanted or self.home
         if wanted is None:
             return 0
         rows = {option.place: row for row, option in enumerate(self.options)}

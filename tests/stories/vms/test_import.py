@@ -260,8 +260,10 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     dialog.bridge.submit(DeleteVm(vm=before.id, delete_files=True))
     qtbot.waitUntil(lambda: not any(choice.reason for choice in types.choices))
     form.then_start.value = False
+    form.place.value = next(option.place for option in form.volumes.options if option.name == "Volume2")
     qtbot.keyClick(types, Qt.Key.Key_Down)
     qtbot.waitUntil(lambda: dialog.windowTitle() == "Restore with existing ID")
+    assert form.volumes.chosen_option.name == "Volume1", "the disabled list shows where the files go"
     assert [(request.copies, request.machine.guid) for request in form.plan.requests] == [(True, before.guid)]
     qtbot.keyClick(types, Qt.Key.Key_Down)
     _says(qtbot, dialog, "No files are copied.")
