@@ -141,6 +141,11 @@ def test_start_opens_no_dialog_and_warns_afterward(user_in) -> None:
     user.reads(lambda: user.app.window.notice.text, "BIG", "can't sustain a node failure")
     assert user.vm("BIG").assigned_bytes
 
+    user.skips_until(lambda: user.vm("BIG").task is None)
+    assert "BIG" in user.app.window.notice.text
+    user.bridge.submit(TurnOffVm(user.vm("BIG").id))
+    user.until(lambda: not user.app.window.notice.text)
+
 
 @pytest.mark.thorough
 def test_row_shrinks_to_its_signs_on_a_low_screen(user_in, monkeypatch) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
@@ -10,27 +9,35 @@ from PySide6.QtCore import QObject
 
 from hvgui.cluster.results.afterward import AfterwardAnswer, warnings_among
 from hvgui.cluster.results.rating import Rating
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.lasting import is_any_lasting
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.gui.shell.notice_bar import NoticeBar
 
 _Answers = tuple[AfterwardAnswer, ...]
 _MAX_WARNINGS = 3
+_ASK_AGAIN_MS = 2_000
 
 
 class AfterwardNotices(QObject):
     """Tries such requests in the background, on the lab as it was before them. The command itself doesn't wait."""
 
-    def __init__(self, bridge: Bridge, show_notice: Callable[[str, Rating], None]) -> None:
+    def __init__(self, bridge: Bridge, notice: NoticeBar) -> None:
         super().__init__(bridge)
         self._bridge = bridge
-        self._show_notice = show_notice
+        self._notice = notice
+        self._shown: dict[str, AfterwardAnswer] = {}
+        """The warnings that are in the notice, by their lines."""
+        self._asked_lines: dict[Future[_Answers], str] = {}
+        self._asking_again = DeferredCall("look for cured warnings", self, self._ask_again, _ASK_AGAIN_MS)
         self._titles: dict[Future[_Answers], str] = {}
         bridge.about_to_submit.connect(self._try)
         bridge.world_replaced.connect(self._forget)
+        bridge.cluster_changed.connect(self._on_change)
 
     def _try(self, requests: tuple[Request, ...]) -> None:
         if self._bridge.is_in_past or not is_any_lasting(requests):
@@ -47,10 +54,36 @@ class AfterwardNotices(QObject):
         for trial in self._titles:
             trial.cancel()
         self._titles.clear()
+        for line in self._shown:
+            self._notice.withdraw(line)
+        self._shown.clear()
 
     def _on_answer(self, trial: Future[_Answers]) -> None:
         title = self._titles.pop(trial, None)
         if title is None or trial.cancelled() or trial.exception() is not None:
             return
         for answer in warnings_among(trial.result())[:_MAX_WARNINGS]:
-            self._show_notice(f"{title}: {answer.sentence}", Rating.WARNING)
+            line = f"{title}: {answer.sentence}"
+            self._shown[line] = answer
+            self._notice.show_message(line, Rating.WARNING)
+
+    def _on_change(self) -> None:
+        if self._shown and not self._asking_again.isActive():
+            self._asking_again.start()
+
+    def _ask_again(self) -> None:
+        self._shown = {line: answer for line, answer in self._shown.items() if line in self._notice.text}
+        # Until its task has ended, a command hasn't left anything behind. That end is a change too.
+        if self._bridge.is_in_past or any(vm.task is not None for vm in self._bridge.cluster.vms.values()):
+            return
+        for line, answer in self._shown.items():
+            present = self._bridge.session.afterward_again((answer,))
+            self._asked_lines[present] = line
+            self._bridge.follow(present, self._withdraw_if_cured)
+
+    def _withdraw_if_cured(self, present: Future[_Answers]) -> None:
+        line = self._asked_lines.pop(present)
+        if present.cancelled() or present.exception() is not None or warnings_among(present.result()):
+            return
+        self._shown.pop(line, None)
+        self._notice.withdraw(line)

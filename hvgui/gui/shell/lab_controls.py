@@ -159,7 +159,7 @@ class LabControls(QObject):
         """Give the commands their lab, and the lab the kinds of job that the features declare."""
         self.context.bridge = bridge
         open_jobs_of(bridge).kinds = JOB_KINDS
-        AfterwardNotices(bridge, self._window.show_message)
+        AfterwardNotices(bridge, self._window.notice)
 
     def drop_lab(self) -> None:
         """Stop showing the lab."""

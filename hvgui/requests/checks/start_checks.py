@@ -10,7 +10,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings, Scheduling
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
@@ -146,6 +146,9 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     if not unreachable:
         return ()
     text = f"{cluster.nodes[vm.owner].name} can't access {', '.join(unreachable[:3])} of {vm.name}."
+    # No other node could access an offline volume either.
+    if offline := [volume.name for volume in _volumes(cluster, vm) if volume.state is VolumeState.OFFLINE]:
+        return (Problem("no-way", text, f"Bring {offline[0]} online."),)
     return (Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine."),)
 
 

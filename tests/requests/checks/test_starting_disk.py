@@ -16,6 +16,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.storage.shared_volumes import TakeVolumeOffline
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
+from hvgui.requests.vms.lifecycle import StartVm
 from tests.harness.engine.engine_world import NODE1, NODE2, Lab, guest
 from tests.harness.engine.storage_labs import SPARE, VOLUME1, VOLUME2, storage_record
 
@@ -129,6 +130,14 @@ def test_local_image_ties_the_vm_to_its_node() -> None:
     request = replace(CHILD, image=LOCAL.path)
     assert codes(lab, request) == ["local-disk"]
     assert MoveVm(created(lab, request).id, NODE2).refusals(lab.world.cluster)
+
+
+def test_vm_whose_volume_is_offline_is_told_to_bring_it_online() -> None:
+    lab = lab_with(GOLD)
+    vm = created(lab, replace(CHILD, then_start=False))
+    lab.ask(TakeVolumeOffline(VOLUME1))
+    lab.until_quiet()
+    assert [problem.remedy for problem in StartVm(vm.id).refusals(lab.world.cluster)] == ["Bring Volume1 online."]
 
 
 def test_image_on_an_offline_volume_is_refused() -> None:
