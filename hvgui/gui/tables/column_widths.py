@@ -21,11 +21,22 @@ class WidthClaim(NamedTuple):
 
 def shared_widths(claims: Sequence[WidthClaim], room: int) -> list[int]:
     """Return the width of each column. They fill the room, and only exceed it if their least widths do."""
-    widths = [claim.least for claim in claims]
-    for aims in ([claim.whole for claim in claims], [claim.wanted for claim in claims]):
-        lacking = [max(0, aim - width) for aim, width in zip(aims, widths, strict=True)]
-        widths = _widened(widths, lacking, min(sum(lacking), room - sum(widths)))
+    widths = _for_whole_texts(claims, room)
+    lacking = [max(0, claim.wanted - width) for claim, width in zip(claims, widths, strict=True)]
+    widths = _widened(widths, lacking, min(sum(lacking), room - sum(widths)))
     return _widened(widths, [claim.weight for claim in claims], room - sum(widths))
+
+
+def _for_whole_texts(claims: Sequence[WidthClaim], room: int) -> list[int]:
+    """Share the room equally among the columns that lack some, so that one long text doesn't shorten the others."""
+    widths = [claim.least for claim in claims]
+    lacking = [max(0, claim.whole - claim.least) for claim in claims]
+    spare = max(0, room - sum(widths))
+    for served_count, number in enumerate(sorted(range(len(claims)), key=lacking.__getitem__)):
+        more = min(lacking[number], spare // (len(claims) - served_count))
+        widths[number] += more
+        spare -= more
+    return widths
 
 
 def _widened(widths: list[int], weights: list[int], pixels: int) -> list[int]:

@@ -435,6 +435,11 @@ def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm) -> tup
     return tuple(copies)
 
 
+def clone_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
+    """Return the size of a clone's disk files, each of which has its checkpoints and base images merged into it."""
+    return sum(_merged(chain).file_bytes for chain in disk_chains(cluster, vm))
+
+
 def disk_chains(cluster: Cluster, vm: VirtualMachine) -> list[list[VirtualDisk]]:
     """Return the files that a copy of each disk reads: the disk, its parent, and so on."""
     return [[disk, *parents_of(cluster, vm, disk)] for disk in vm.disks]

@@ -143,3 +143,13 @@ def test_afterward_counts_the_copy_of_an_image(tmp_path: Path) -> None:
     # The move takes 3 + 60 + 8 GB, which leaves 30 GB for 1 GB a day. Without the image, that would be 90 days.
     assert space.after == pytest.approx(30, abs=0.1)
     assert space.warns
+
+
+def test_afterward_has_the_volume_that_only_gets_an_image(tmp_path: Path) -> None:
+    content = with_images_volume()
+    put_on_image(content, "ERP")
+    lab = lab_on_images(tmp_path, content)
+    cluster = lab.world.cluster
+    home = cluster.volumes[cluster.vms[lab.vms["ERP"].id].disks[0].volume]
+    answers = lab.forecast("move-storage", vm="ERP", volume=home.name).harm.afterward
+    assert [answer.place[0] for answer in answers if answer.place is not None] == [home.id]

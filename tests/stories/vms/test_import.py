@@ -41,6 +41,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.small_cluster import CLIENTS
 from tests.harness.engine.snapshot_labs import snapshot_lab, take_snapshot
 from tests.harness.engine.storage_labs import VOLUME2, busy_guest, storage_record
+from tests.harness.inventories.on_images import BASE_BYTES, lab_on_images
 from tests.harness.inventories.realistic_inventory import write_realistic_inventory
 from tests.harness.long_form import short_or_long
 from tests.harness.powershell.mock_cluster import MockCluster
@@ -390,6 +391,21 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
 
 
 @pytest.mark.thorough
+def test_list_of_volumes_counts_the_base_image_of_a_copy(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
+    lab = lab_on_images(tmp_path)
+    app = furnished(lab.world.cluster.record())
+    right_click(qtbot, app, vm_ref(lab.vms["SPARE"].id), IMPORT)
+    form = visible_widget(app, ImportDialog).form
+    form.then_start.value = False
+
+    qtbot.waitUntil(lambda: bool(form.plan.copies) and not form.plan.requests[0].then_start)
+
+    copy_bytes = sum(disk.file_bytes for disk in form.plan.copies[0].vm.disks)
+    assert form.volumes.chosen_option.needed_bytes == copy_bytes > BASE_BYTES
+    assert "on a base image of 60 GB" in form.source._summary_text()
+
+
+@pytest.mark.thorough
 def test_copy_of_a_domain_controller_is_neither_generalized_nor_connected(qtbot: QtBot, furnished: Furnish) -> None:
     controller = replace(_off(1), guest=Guest(is_domain_controller=True))
     app = furnished(storage_record(_off(0), controller))
@@ -399,6 +415,7 @@ def test_copy_of_a_domain_controller_is_neither_generalized_nor_connected(qtbot:
     _says(qtbot, dialog, "domain controller")
     assert (form.generalised.value, form.generalised.isEnabled()) == (False, False)
     assert "domain controllers" in form.generalised.toolTip()
+    assert form.name.isEnabled()
     assert form.connect_anyway.isVisible()
     form.connect_anyway.value = True
     _pick(qtbot, dialog, "VM00")

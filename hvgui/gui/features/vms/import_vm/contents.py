@@ -19,6 +19,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import images_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.configuration import file_key
@@ -87,6 +88,8 @@ def vm_summary(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
     else:
         size = format_bytes(files_bytes(vm))
         disks = counted(len(vm.disks), "{count} disk of {size}", "{count} disks, {size} in all", size=size)
+    if cluster is not None and (image_bytes := sum(image.file_bytes for image in images_of(cluster, vm))):
+        disks = tr("{disks}, on a base image of {size}", disks=disks, size=format_bytes(image_bytes))
     return f"{_hardware(vm, cluster)}, {disks}"
 
 
