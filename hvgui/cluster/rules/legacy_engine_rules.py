@@ -83,6 +83,11 @@ def empty_disks_take_traffic(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 12)
 
 
+def ignores_entered_folders(cluster: Cluster) -> bool:
+    """Return whether a VM's further disk gets a made-up folder although it has one, as it did up to hvgui 0.12."""
+    return _is_replay_up_to(cluster, 12)
+
+
 def forgets_base_images(cluster: Cluster) -> bool:
     """Return whether a VM runs and moves without the images that its disks build on, as it did up to hvgui 0.12."""
     return _is_replay_up_to(cluster, 12)

@@ -223,6 +223,7 @@ class SpaceBar(PaintedGraph):
             SpacePartKind.VM: (inks.shades[2], inks.on_shades[2]),
             SpacePartKind.FOCUS: (inks.accent, inks.on_accent),
             SpacePartKind.GATHERED: (inks.shades[0], inks.on_shades[0]),
+            SpacePartKind.IMAGE: (inks.shades[1], inks.on_shades[1]),
             SpacePartKind.CHECKPOINT: (inks.grounds[Rating.WARNING], inks.text),
             SpacePartKind.NO_VM: (inks.grounds[Rating.WARNING], inks.text),
             SpacePartKind.FREE: (None, inks.muted),

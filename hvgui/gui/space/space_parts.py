@@ -36,6 +36,7 @@ class SpacePartKind(enum.Enum):
     """The VMs that a job is about."""
     GATHERED = enum.auto()
     CHECKPOINT = enum.auto()
+    IMAGE = enum.auto()
     NO_VM = enum.auto()
     NEW = enum.auto()
     LEAVING = enum.auto()
@@ -285,8 +286,9 @@ def _may_hold_unread_disks(cluster: Cluster) -> bool:
 
 
 def _parts_without_vm(cluster: Cluster, use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -> Iterator[SpacePart]:
+    yield SpacePart(SpacePartKind.IMAGE, tr("Base images"), use.image_bytes, tr("The disks of VMs build on them."))
     note = tr("Virtual disks that aren't attached to a VM. Other disks may build on them.")
-    yield SpacePart(SpacePartKind.NO_VM, tr("Detached disks"), use.detached_bytes, note)
+    yield SpacePart(SpacePartKind.NO_VM, tr("Detached disks"), use.detached_bytes - use.image_bytes, note)
     if unexplained_bytes >= _NOTICEABLE_SHARE * whole_bytes:
         note = tr(
             "No known file of a VM explains this space. It may be needed: for ISO files, backups, "

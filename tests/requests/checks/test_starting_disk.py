@@ -11,9 +11,12 @@ from hvgui.cluster.records.storage import Controller, DetachedDisk, DiskKind, Vi
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB, MIB
+from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.quick_migration import MoveVm
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.shared_volumes import TakeVolumeOffline
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.lifecycle import StartVm
@@ -182,3 +185,20 @@ def test_steps_for_2008_r2_name_the_file() -> None:
     cluster = lab_with(OLD_FORMAT, profile="2008 R2 SP1").world.cluster
     assert f"with the parent {OLD_FORMAT.path}." in replace(CHILD, image="gold").statements(cluster)
     assert f"the existing disk {OLD_FORMAT.path}." in replace(HEIR, existing_disk="gold").statements(cluster)
+
+
+def test_further_disk_goes_into_the_folder_that_was_entered_for_the_first() -> None:
+    lab = lab_with()
+    vm = created(lab, replace(WISH, folder="C:\\Course", then_start=False))
+    lab.until_quiet()
+    lab.ask(AddDisks(vm.id, (NewDisk(DiskKind.DYNAMIC, "more", GIB, local_node=NODE1),), format=False))
+    lab.until_quiet()
+    folders = {disk.path.rpartition("\\")[0] for disk in lab.world.cluster.vms[vm.id].disks}
+    assert folders == {"C:\\Course\\LAB1"}
+
+
+def test_space_of_an_image_is_told_from_that_of_a_disk_that_nobody_needs() -> None:
+    lab = lab_with(GOLD, OLD_FORMAT)
+    created(lab, CHILD)
+    use = SpaceLedger(StoragePlace(VOLUME1)).use_in(lab.world.cluster)
+    assert (use.detached_bytes, use.image_bytes) == (20 * GIB, 10 * GIB)

@@ -20,6 +20,7 @@ from hvgui.cluster.records.vms import VirtualMachine, first_virtual_disk, memory
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.base_images import is_base_image
 from hvgui.cluster.rules.storage.node_drives import (
     DESKTOP_RESERVE_BYTES,
     SYSTEM_DRIVE_RESERVE_BYTES,
@@ -388,6 +389,8 @@ class SpaceUse(NamedTuple):
     """Virtual disks that aren't attached to a VM."""
     arriving: tuple[tuple[VmId, int], ...] = ()
     """The bytes of each VM's files that are still being written here. Its record doesn't have them yet."""
+    image_bytes: int = 0
+    """The part of `detached_bytes` on which VMs build."""
 
 
 def arriving_files(cluster: Cluster, volume: VolumeId | None) -> Iterator[tuple[VmId, int]]:
@@ -416,9 +419,14 @@ class SpaceLedger:
     def use_in(self, cluster: Cluster) -> SpaceUse:
         """Return what takes the space now."""
         detached_disks = (detached.disk for detached in cluster.detached_disks.values())
-        detached_bytes = sum(disk.file_bytes for disk in detached_disks if self.place.holds(cluster, disk))
-        arriving = tuple(arriving_files(cluster, self.place.volume))
-        return SpaceUse(place_size(cluster, self.place), list(self._vm_spaces(cluster)), detached_bytes, arriving)
+        disks_here = [disk for disk in detached_disks if self.place.holds(cluster, disk)]
+        return SpaceUse(
+            size=place_size(cluster, self.place),
+            vms=list(self._vm_spaces(cluster)),
+            detached_bytes=sum(disk.file_bytes for disk in disks_here),
+            arriving=tuple(arriving_files(cluster, self.place.volume)),
+            image_bytes=sum(disk.file_bytes for disk in disks_here if is_base_image(cluster, disk)),
+        )
 
     def _vm_spaces(self, cluster: Cluster) -> Iterator[VmSpace]:
         shared_files: set[DiskKey] = set()

@@ -94,7 +94,7 @@ def _rated_after_sending(job: Job[Any], brief: Brief, harm: Harm) -> Brief:
 
 def why_no_afterward(job: Job[Any]) -> str:
     """Return what the row Afterward says without any answer."""
-    unchanged = tr("Failover, memory and space aren't affected")
+    unchanged = tr("Other VMs aren't affected")
     if job.phase is not JobPhase.DRAFTING and job.afterward.is_coming:
         return tr("Calculating...")
     if job.phase is not JobPhase.DRAFTING:
