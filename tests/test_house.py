@@ -286,7 +286,7 @@ def test_ci_runs_the_same_command_and_the_tests_that_it_leaves_out() -> None:
     entry = TOP / ".ci" / "run"
     calls = re.findall(r"^timeout .* packaging/bootstrap.py test (.*) <", entry.read_text("utf-8"), re.MULTILINE)
     assert calls == ['"$@"', "-m extended", '-m "thorough and not release"']
-    assert re.findall(r"^    test_on_newest(.*)", entry.read_text("utf-8"), re.MULTILINE) == ["", " -m extended"]
+    assert re.findall(r"^    test_on_newest( .*|)$", entry.read_text("utf-8"), re.MULTILINE) == ["", " -m extended"]
     release = entry.with_name("release").read_text("utf-8")
     assert "\n.ci/run\n" in release
     assert "bootstrap.py test -m release " in release

@@ -68,6 +68,9 @@ ONLY_IN_A_LAB: dict[str, dict[str, str]] = {
         **{f"machine.{field}": reason for field, reason in _IMPORTED_VM.items()},
         "to_folder": "The paths of the disks, which are sent, begin with it.",
         "export.missing_switches": "It only words a warning. The adapters say what is connected.",
+        **_because(
+            "The script removes all devices of their kinds from the copy.", "kind name is_gpu", "export.devices."
+        ),
     },
     "LiveMigrate": {"queue": "A script runs one step after the other, and Windows decides what it queues."},
     "NewVm": {
