@@ -66,6 +66,7 @@ def test_key_that_an_empty_request_lacks_first_is_marked_as_required(do):
         missing_keys = re.findall(r"'(\w+)' is missing", str(error))
     else:
         missing_keys = []
-    required_keys = [key for key, (_, is_required) in keys.items() if is_required and key != "vm"]
+    marked_keys = (key for key, (words, is_bold) in keys.items() if is_bold or "required unless" in words)
+    required_keys = [key for key in marked_keys if key != "vm"]
     assert set(missing_keys) <= set(required_keys)
     assert bool(missing_keys) == bool(required_keys)

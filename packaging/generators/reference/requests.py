@@ -157,14 +157,18 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
         if field.name == "entered":  # It follows from the other keys.
             continue
         needed_keys = _needed_keys(field, record)
-        other_key = kind.may_be_omitted.get(field.name)
-        for key, expected in _keys_read(field.name, field.type, record).items():
+        read_keys = _keys_read(field.name, field.type, record)
+        other_key = "payload" if "payload" in read_keys else kind.may_be_omitted.get(field.name)
+        for key, expected in read_keys.items():
             words = expected or _TABLES[key]
-            if other_key:
-                words += f", unless `{other_key}` is given"
+            is_required = key in needed_keys
+            if is_required and other_key:
+                # Another key can stand in for it, so it isn't bold.
+                words += f", required unless `{other_key}` is given"
+                is_required = False
             elif key == "payload":
                 words += " in place of `speed`"
-            keys.setdefault(key, (words, key in needed_keys))
+            keys.setdefault(key, (words, is_required))
     return keys
 
 

@@ -49,8 +49,8 @@ SEARCHED = {
     "witness lost votes": "Quorum",
 }
 """Search terms, and the page that each one opens."""
-WRITTEN_OTHERWISE = re.compile(r"<!-- (.+?) -->.*<!-- end of \1 -->|```.*?```|`[^`]*`", re.DOTALL)
-"""Generated tables and code."""
+WRITTEN_OTHERWISE = re.compile(r"<!-- (.+?) -->.*<!-- end of \1 -->|```.*?```|\*\*`[^`]*`\*\*|`[^`]*`", re.DOTALL)
+"""Generated tables, and code, which is bold for a required key."""
 ELSEWHERE = {"More info", "Run anyway", "Open Anyway", "Privacy & Security", "Security", "System Settings"}
 """Labels of Windows and macOS."""
 
