@@ -130,3 +130,8 @@ class InputSources(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         if not self.origins:
             return False  # Most checks ask, for each VM.
         return any(shared.input is not Input.STORAGE_SPEED for shared in self.origins)
+
+    @property
+    def has_storage_speeds(self) -> bool:
+        """Return whether at least the origins of the storage's speeds are noted, as for every import and table."""
+        return bool(self.origins)

@@ -118,7 +118,7 @@ class _Part(NamedTuple):
 
 def has_time_ranges(cluster: Cluster) -> bool:
     """Return whether a speed of the cluster can be a guess: it's from an inventory, or has the SAN of a table."""
-    return bool(cluster.sources.origins)
+    return cluster.sources.has_storage_speeds
 
 
 # Storage

@@ -27,15 +27,11 @@ EXCEPTIONS = {
     "gaps": {"real_cluster/steps/stale_forecasts.py": "It only notices that the record has changed."},
     "settings": {},
     "origins": {},
-    "flags": {
-        "cluster/cluster.py": "It only notices that a flag has changed.",
-        "requests/vms/import_and_clone.py": "It hands the flags on to a clone.",
-    },
+    "flags": {"cluster/cluster.py": "It only notices that a flag has changed."},
 }
 """None of these decides on what is known."""
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("store", STORES)
 def test_nothing_else_reads_the_record(store: str) -> None:
     readers = set()
