@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 ROLE_OF_KIND = {
+    MarkKind.LOAD: ColorRole.LIMIT,
     MarkKind.CHANGE: ColorRole.LIMIT,
     MarkKind.OFF: ColorRole.LIMIT,
     MarkKind.MOVE: ColorRole.PAUSE,

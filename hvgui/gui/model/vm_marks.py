@@ -29,6 +29,8 @@ _LONGEST_RESTART_NS = 600 * NANOSECONDS
 class MarkKind(enum.IntEnum):
     """What a mark stands for. Of marks that merge, the highest gives its words."""
 
+    LOAD = enum.auto()
+    """The lab has begun to play another load."""
     CHANGE = enum.auto()
     OFF = enum.auto()
     """The VM was stopped on purpose, and not only for a moment."""
@@ -111,14 +113,16 @@ _CHANGES = {
     "add-disks-succeeded": "Disk added",
     "disk-expanded": "Disk expanded",
     "disk-removed": "Disk removed",
-    "load-changed": "Load changed",
     "memory-changed": "Memory changed",
     "move-storage-succeeded": "Storage moved",
     "processors-changed": "Processors changed",
     "vm-renamed": "Renamed",
     "vm-resized": "Resized",
 }
-_CODES = frozenset({*_STOPS, *_STARTS, *_BEGINNINGS_OF_MOVES, *_ENDS_OF_MOVES, *_RETURNS, *_UNFINISHED, *_CHANGES})
+_LOAD_CHANGED = "load-changed"
+_CODES = frozenset(
+    {*_STOPS, *_STARTS, *_BEGINNINGS_OF_MOVES, *_ENDS_OF_MOVES, *_RETURNS, *_UNFINISHED, *_CHANGES, _LOAD_CHANGED}
+)
 
 
 class VmMarkLog:
@@ -236,6 +240,8 @@ class _Course:
             self._unfinished_ns = event.time_ns
             if self._cause is not None and self._cause.kind is not MarkKind.OUTAGE:
                 self._may_run_since_ns = event.time_ns
+        elif code == _LOAD_CHANGED:
+            self._add_moment(MarkKind.LOAD, "Load changed", event.time_ns)
         elif code != "add-disks-succeeded" or details.is_observed:  # A lab has an event for the disks themselves.
             self._add_moment(MarkKind.CHANGE, _CHANGES[code], event.time_ns)
 

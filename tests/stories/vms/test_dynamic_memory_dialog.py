@@ -160,6 +160,7 @@ def test_balloon_inflates_in_the_test_lab_as_the_guide_says(qtbot, furnished):
     assert_ends_at_the_engines_values(qtbot, dialog)
     assert gauge.shares.balloon_bytes == (3687 - 2458) * MIB
     assert f"to 2 GB. The balloon returns {gauge.shares.balloon_bytes / GIB:.1f} GB" in page
+    assert not chart.drawing.bands, "the moves of the slider leave no marks"
     assert gauge.span(2458 * MIB, 3687 * MIB).height() > 40, "a balloon that one can see"
     level = gauge.mapTo(dialog, QPoint()).y() + gauge.span(0, 2458 * MIB).top()
     assert level == pytest.approx(chart.canvas.mapTo(dialog, QPoint()).y() + chart.pixel_of(2458 * MIB))

@@ -41,6 +41,7 @@ from hvgui.gui.measurements.metric_history import StoredMetrics
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line, Series
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.model.labels.figures import is_sample_assumed
+from hvgui.gui.model.vm_marks import MarkKind
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, spring, vbox
 
@@ -201,6 +202,8 @@ class MemoryGraphs(QWidget):
         bridge = outlook.bridge
         start_seconds = outlook.now_seconds - self.chart.seconds_before
         marks = marks_in_view(bridge, vm, start_seconds, outlook.now_seconds)
+        # The curve of the demand shows each move of the slider already.
+        marks = [mark for mark in marks if mark.kind is not MarkKind.LOAD]
         bands = list(job_bands(jobs_of(bridge, vm.id), bridge.time_ns))
         if expected := outlook.restart_span(vm):
             marks = [mark for mark in marks if not mark.is_lasting]
