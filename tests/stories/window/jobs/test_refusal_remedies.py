@@ -127,6 +127,15 @@ def test_restart_for_compatibility_never_leaves_the_vm_off_unnoticed(qtbot, furn
         assert app.bridge.cluster.vms[VM].is_running
 
 
+def test_local_disk_is_moved_in_a_dialog_with_its_own_forecast(qtbot, furnished):
+    vm = small_vm()
+    disk = replace(vm.disks[0], volume=None, local_node=vm.owner, path="D:\\VMs\\VM00.vhd")
+    app = furnished(small_record((replace(vm, disks=(disk,)),), profile=_2019))
+    dialog = _open(app, MIGRATE)
+    qtbot.waitUntil(dialog.banner.remedy_button.isVisible)
+    _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Move storage first...")
+
+
 def _crowded():
     """The nodes have 14, 6 and 10 GB free."""
     owners_and_sizes = ((0, 16), (1, 12), (1, 12), (2, 20))

@@ -5,12 +5,15 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, first_refused
-from hvgui.gui.jobs.refusals.remedies import cures_of
+from hvgui.gui.jobs.refusals.remedies import RemedyJob, cures_of
 from hvgui.gui.model.migration import Migration, MigrationChoices, PlannedMigration, request_for
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.style.translate import tr
 from hvgui.lab.health.findings.unmovable_vms import migration_fixes
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.migration.storage_migration import MoveStorage
 
 
 def refusal_of(cluster: Cluster, choices: MigrationChoices, plan: PlannedMigration) -> RefusedRequest | None:
@@ -33,6 +36,9 @@ def find_fix(cluster: Cluster, refused: RefusedRequest | None) -> Fix | None:
         return fix_of_condition
     vm = cluster.vms[refused.request.vm]
     for fix in migration_fixes(cluster, vm, refused.request.to, (refused.problem,)):
+        if any(isinstance(request, MoveStorage) for request in fix.requests):
+            # It can take hours and fill a volume, so it needs a forecast of its own.
+            return RemedyJob(tr("Move storage first..."), command="vm.move-storage", refs=(vm_ref(vm.id),))
         if fix.requests:
             return Fix(fix.label, fix.requests, question=fix.question)
     return next(cures_of(cluster, refused), None)
