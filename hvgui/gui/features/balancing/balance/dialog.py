@@ -97,6 +97,8 @@ class _HaltNotice(QObject):
 class BalanceDialog(MovesDialog[BalanceJob]):
     """Shows a plan or a recommendation, and then follows its rounds."""
 
+    has_afterward = True
+
     def __init__(
         self, context: CommandContext, job: BalanceJob, form: BalanceForm, view: MovesView, cluster_view: ClusterView
     ) -> None:
