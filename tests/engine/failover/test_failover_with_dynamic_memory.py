@@ -197,7 +197,7 @@ def test_booted_vm_releases_memory_for_the_next(memory: int) -> None:
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("makes_room", "offline_count"), [("", 0), ("features = { makes_room = false }", 2)])
+@pytest.mark.parametrize(("makes_room", "offline_count"), [("", 0), ("makes_room = false", 2)])
 def test_2008_r2_sp1_restarts_all_vms_whose_startup_memory_fits(
     makes_room: str, offline_count: int, tmp_path: Path
 ) -> None:
@@ -209,4 +209,7 @@ def test_2008_r2_sp1_restarts_all_vms_whose_startup_memory_fits(
     file.write_text("\n".join(('[profile]\nbase = "2008 R2 SP1"', makes_room, *nodes, *vms)), encoding="utf-8")
     lab = Lab.load(file)
     lab.run(minutes=10)
-    assert sum(entry.is_lasting for entry in lab.forecast("crash-node", node="N0").harm.vms) == offline_count
+    assert ("won't be able to start" in str(lab.forecast("crash-node", node="N0"))) == bool(offline_count)
+    lab.crash("N0")
+    lab.run(minutes=15)
+    assert sum(not vm.is_running for vm in lab.vms) == offline_count
