@@ -88,7 +88,7 @@ class GuideScene(Scene):
         self._app.window.services.ask_migration((_VM,), TaskKind.LIVE_MIGRATION, None)
         dialog = self._app.window.findChild(MigrateDialog)
         assert dialog is not None  # noqa: S101
-        dialog.resize(960, 648)  # the size of a typical screen; the offscreen one is smaller
+        self._give_usual_size(dialog)
         self._wait(lambda: dialog.job.forecast.is_current)
         self._settle(1200)
         session.set_speed(4.0)
@@ -112,7 +112,7 @@ class GuideScene(Scene):
         window.registry.actions["vm.memory"].trigger()
         dialog = window.findChild(DynamicMemoryDialog)
         assert dialog is not None  # noqa: S101
-        dialog.resize(960, 648)
+        self._give_usual_size(dialog)
         bridge.session.set_speed(5.0)
         slider = dialog.form.trial.slider
         for share, seconds in ((0.2, 30), (0.5, 45), (1 / 3, 38)):

@@ -18,7 +18,7 @@ from pictures.png import write_png
 from pictures.scene import Scene
 
 _WINDOW = QSize(1280, 772)
-_DIALOG = QSize(984, 648)
+_DIALOG_WIDTH = 984
 _TITLE_HEIGHT, _MARGIN = 28, 12
 _POINTER = ((0, 0), (0, 20), (5, 15), (9, 23), (12, 21), (8, 14), (14, 14))
 _TITLE_COLOR = QColor("#33415c")
@@ -82,7 +82,7 @@ class FourDialogsScene(Scene):
         cards.select((vm_ref(vm.id),))
         self._frames.append((self._with_context_menu(self._panes, place, command), _READING_SECONDS))
         dialog = self._open(command, JobDialog)
-        dialog.resize(_DIALOG)
+        self._give_usual_size(dialog, _DIALOG_WIDTH)
         return dialog
 
     def _record_job(self, dialog: JobDialog[Any], *, forecast_picture: str = "", work_picture: str = "") -> None:

@@ -20,7 +20,7 @@ class OtherConditionsScene(Scene):
         file_server = next(vm for vm in bridge.cluster.vms.values() if vm.name == "FILE01")
         panes.reveal(vm_ref(file_server.id))
         dialog = self._open("vm.live-migrate-ask", MigrateDialog)
-        dialog.resize(984, 648)  # The offscreen screen is smaller than a typical one.
+        self._give_usual_size(dialog, 984)
         self._wait(lambda: dialog.job.forecast.is_current)
         dialog.experiment.open()
         view = dialog.experiment.view

@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
-from typing import ClassVar, TypeVar
+from typing import Any, ClassVar, TypeVar
 
 from PySide6.QtCore import QDeadlineTimer, QPoint, QRect, QThread
 from PySide6.QtGui import QColor, QImage, QPainter
@@ -14,9 +14,11 @@ from PySide6.QtWidgets import QApplication, QDialog, QMenu, QWidget
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.building.sample_editions import opening_second
 from hvgui.exchange.building.samples import sample_title
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.panes.lab_panes import LabPanes
+from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.running.session import Session
 from pictures.png import write_png
@@ -64,6 +66,10 @@ class Scene:
         window.registry.actions[command].trigger()
         self._wait(lambda: any(dialog.isVisible() for dialog in window.findChildren(kind)))
         return next(dialog for dialog in window.findChildren(kind) if dialog.isVisible())
+
+    def _give_usual_size(self, dialog: JobDialog[Any], width: int = SIZE.width()) -> None:
+        """The offscreen screen is smaller than a typical one, and a low dialog shows Afterward only as signs."""
+        dialog.resize(width, SIZE.height() + dialog.banner.afterward.row_height * dialog.has_afterward)
 
     def _skip_to(self, seconds: float) -> None:
         """Skip to a moment, which is counted from the beginning of the lab."""
