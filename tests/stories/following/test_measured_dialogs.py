@@ -248,5 +248,5 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
                 lines = [curve.measured[1] for curve in chart.curves if len(curve.measured[1])]
                 assert lines
                 assert all(np.isnan(values[-1]) for values in lines)
-            assert "Available –" in _text(dialog)
+            assert "Free now –" in _text(dialog)
         dialog.close()
