@@ -11,6 +11,7 @@ from hvgui.gui.style import screen_fit
 # Without a taskbar of 40 points.
 PROJECTOR, LAPTOP = QSize(1024, 728), QSize(1366, 728)
 PROJECTOR_AT_150, LAPTOP_AT_150 = QSize(682, 472), QSize(910, 472)
+TITLE_BAR_HEIGHT = 30
 
 
 def use_screen(monkeypatch: pytest.MonkeyPatch, size: QSize) -> None:
@@ -27,4 +28,5 @@ def assert_on_screen(window: QWidget, screen: QSize) -> None:
         QApplication.processEvents()
     layout = window.layout()
     for size in (window.size(), QSize() if layout is None else layout.totalMinimumSize()):
-        assert size.width() <= screen.width() and size.height() + 30 <= screen.height(), (window.objectName(), size)
+        assert size.width() <= screen.width(), (window.objectName(), size)
+        assert size.height() + TITLE_BAR_HEIGHT <= screen.height(), (window.objectName(), size)

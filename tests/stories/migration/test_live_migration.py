@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 import numpy as np
 import pytest
-from PySide6.QtCore import QEvent, Qt
+from PySide6.QtCore import QEvent, QSize, Qt
 from PySide6.QtWidgets import QApplication, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
@@ -57,7 +57,7 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.cut_text import cut_painted_texts
 from tests.harness.window.live_dialogs import assert_in_view, assert_moves, last_value, pause, right_click
 from tests.harness.window.migrate_dialog import bare_context, has_both_forecasts, open_migrate_dialog
-from tests.harness.window.screens import LAPTOP, assert_on_screen
+from tests.harness.window.screens import LAPTOP, TITLE_BAR_HEIGHT, assert_on_screen
 from tests.harness.window.user_actions import cluster_of, press, select_object, visible_widget
 
 FAST = 60.0
@@ -235,7 +235,8 @@ def test_three_targets_the_video_and_high_passes_are_in_view_together(
     slow = tuple(Link(link.node, link.network, bytes_per_second=12.5e6) for link in record.links)
     room = office(msgspec.structs.replace(record, links=slow))
     dialog = room.open()
-    size = dialog.opening_size
+    # With a large font, the screen has no room for the row Afterward, which then shrinks to its signs.
+    size = dialog.opening_size.boundedTo(LAPTOP - QSize(0, TITLE_BAR_HEIGHT))
     dialog.resize(size)
     assert_on_screen(dialog, LAPTOP)
     room.forecast(dialog)
