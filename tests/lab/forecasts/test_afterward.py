@@ -9,14 +9,16 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab
+from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
 from hvgui.cluster.results.harm_answer import LOST_REDUNDANCY
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.requests.checks.shared_memory import would_be_short
 from hvgui.requests.core.lasting import LASTING_REQUESTS
-from hvgui.requests.verdicts.afterward import judge_again
+from hvgui.requests.verdicts.afterward import judge_afterward, judge_again
 from tests.harness.answers.left_behind import (
     dynamic_vm,
     filling_volume,
@@ -102,6 +104,31 @@ def test_warning_on_failover_ends_with_its_cure() -> None:
     assert judge_again(answers, lab.world.cluster)[0].rating is Rating.GOOD
 
 
+def test_failover_at_a_price_gets_no_check_mark() -> None:
+    """A guest that needs 20 GB would get 18."""
+    vms = dynamic_vm("WEB", "A", 20, 20) + dynamic_vm("SQL", "B", 4, 4) + static_vm("BIG", "B", 8, 'state = "off"')
+    lab = lab_of(nodes_of("AB", 32, "2025") + vms)
+    lab.run(minutes=3)
+
+    answer = row_of(lab.forecast("start", vm="BIG"))[FAILOVER]
+
+    assert (answer.rating, answer.short_text) == (NEUTRAL, "Low on memory if a node fails")
+
+
+def test_clustering_a_vm_that_fits_nowhere_else_ends_failover() -> None:
+    vms = static_vm("WEB", "A", 20, "clustered = false") + static_vm("SQL", "B", 20, "clustered = false")
+
+    forecast = lab_of(nodes_of("AB", 32, "2025") + vms).forecast("make-highly-available", vm="WEB")
+
+    assert row_of(forecast)[FAILOVER].warns
+
+
+def test_disk_on_a_nodes_own_drive_ends_failover() -> None:
+    disk = {"kind": "fixed", "name": "more", "size": "1 GB", "node": "A"}
+
+    assert row_of(two_full_nodes().forecast("add-disks", vm="WEB", disks=[disk]))[FAILOVER].warns
+
+
 # Memory
 
 
@@ -163,6 +190,38 @@ def test_guest_that_was_as_short_on_its_old_node_does_not_color_its_move() -> No
     assert forecast.brief.rating is Rating.GOOD
 
 
+def test_peak_is_that_of_the_true_demands_if_a_trial_has_replaced_them() -> None:
+    lab = shared_peak()
+    before = lab.world.cluster.fork()
+    lab.ask("live-migrate", vm="RDS2", to="A")
+    lab.run_until_idle()
+    after = lab.world.cluster.fork()
+    for vm in list(after.vms.values()):
+        after.put(replace(vm, load=replace(vm.load, memory=LoadCurve(level=1.0))))
+
+    answers = judge_afterward(before, after, [lab.vms["RDS2"].id], lambda: before, is_whole=False)
+
+    assert [answer.after for answer in answers] == [pytest.approx(1 - 62 / 78, abs=0.005)]
+
+
+@pytest.mark.parametrize(
+    ("arriving", "is_short"),
+    [
+        pytest.param(static_vm("NEW", "B", 34), False, id="static, fits"),
+        pytest.param(static_vm("NEW", "B", 40), True, id="static"),
+        pytest.param(dynamic_vm("NEW", "B", 3, 30), False, id="dynamic, fits"),
+        pytest.param(dynamic_vm("NEW", "B", 3, 44), True, id="dynamic"),
+        pytest.param(dynamic_vm("NEW", "B", 3, 44) + 'state = "off"\n', True, id="dynamic, not started yet"),
+    ],
+)
+def test_arriving_vm_counts_with_its_own_peak(arriving: str, is_short: bool) -> None:
+    """The node has 62 GB, and its guest needs 26 at the peak."""
+    lab = lab_of(nodes_of("AB") + dynamic_vm("RDS", "A", 3, 26) + arriving)
+    cluster = lab.world.cluster
+
+    assert would_be_short(cluster, lab.nodes["A"].id, [cluster.vms[lab.vms["NEW"].id]]) is is_short
+
+
 def test_best_first_avoids_the_node_that_is_emptiest_at_night_and_short_at_the_peak() -> None:
     vms = dynamic_vm("RDS0", "A", 3, 26) + dynamic_vm("RDS1", "A", 3, 26) + dynamic_vm("RDS2", "B", 3, 26)
     lab = lab_of(nodes_of("ABC") + vms + static_vm("SQL", "C", 30))
@@ -198,6 +257,23 @@ def test_warning_on_space_names_the_vm_that_pauses_and_promises_nothing_to_other
     assert "shouldn't notice" not in forecast.brief.text
 
 
+def test_expanded_disk_shortens_the_time_that_is_left() -> None:
+    lab = filling_volume(free_gb=200)
+    lab.ask("turn-off", vm="APP")
+
+    answer = row_of(lab.forecast("expand-disk", vm="APP", slot="IDE 0:0", size="160 GB"))[SPACE]
+
+    # The disk takes 150 GB more, and the file for 2 GB of memory is gone.
+    assert (answer.warns, answer.after) == (True, pytest.approx(52 / GB_A_DAY, rel=0.01))
+
+
+def test_more_memory_takes_space_for_its_file() -> None:
+    forecast = filling_volume(free_gb=20).forecast("set-memory", vm="APP", memory={"startup": "12 GB"})
+
+    answer = row_of(forecast)[SPACE]
+    assert (answer.warns, answer.after) == (True, pytest.approx(10 / GB_A_DAY, rel=0.01))
+
+
 def test_volume_that_still_lasts_two_months_gets_a_check_mark() -> None:
     lab = filling_volume(free_gb=3000)
 
@@ -207,6 +283,37 @@ def test_volume_that_still_lasts_two_months_gets_a_check_mark() -> None:
 
 
 # What isn't known
+
+
+def test_node_whose_memory_was_not_read_gets_no_check_mark(tmp_path: Path) -> None:
+    content = measured_inventories.inventory(measured_inventories.vm(1))
+    del content["hosts"][1]["VMHost"]["MemoryCapacity"]
+
+    row = row_of(lab_from(content, tmp_path).forecast("live-migrate", vm="VM1", to="N2"))
+
+    assert [(answer.rating, answer.after) for answer in (row[FAILOVER], row[MEMORY])] == [(Rating.UNKNOWN, None)] * 2
+
+
+def test_failover_that_only_holds_at_the_present_load_gets_no_check_mark(tmp_path: Path) -> None:
+    limits = {"DynamicMemoryEnabled": True, "MemoryMinimum": GIB, "MemoryMaximum": 1_024 * GIB}
+    lab = lab_from(measured_inventories.inventory(measured_inventories.vm(1, MemoryDemand=6 * GIB, **limits)), tmp_path)
+
+    answer = row_of(lab.forecast("live-migrate", vm="VM1", to="N2"))[FAILOVER]
+
+    assert (answer.rating, answer.short_text) == (Rating.UNKNOWN, "Any one node can fail at this load")
+
+
+def test_known_no_warns_after_a_doubt_and_a_doubt_does_not_cure_it(tmp_path: Path) -> None:
+    off = measured_inventories.vm(2, "N2", gib=300, State="Off", MemoryAssigned=0)
+    content = measured_inventories.inventory(measured_inventories.vm(1, gib=300), off)
+    del content["quorum"]
+    lab = lab_from(content, tmp_path)
+
+    answer = row_of(lab.forecast("start", vm="VM2"))[FAILOVER]
+
+    assert (answer.warns, answer.before) == (True, None)
+    assert answer.forecast.startswith("The cluster could not sustain")
+    assert judge_again([answer], lab.world.cluster) == (answer,)
 
 
 @pytest.mark.thorough

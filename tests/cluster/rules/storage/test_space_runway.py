@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
+import json
 import math
+from datetime import timedelta
+from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
-from hvgui.cluster.rules.storage.space_runway import runway_text, space_runway, stored_in
+from hvgui import Lab
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.rules.storage.pool_capacity import unallocated_bytes
+from hvgui.cluster.rules.storage.space_runway import disk_in, runway_text, space_runway, stored_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.requests.checks.volume_choice import volume_option, volume_options
 from tests.harness.answers.left_behind import filling_volume, lab_of, nodes_of, with_growing_disks, writing_vm
+from tests.harness.inventories.measured_inventories import READ_AT
+from tests.harness.inventories.places_with_space import inventory_with, place_of_app
 
 GB_A_DAY = 86_400 * 1e6 / GIB
 """What 1 MB/s comes to."""
@@ -38,6 +47,46 @@ def test_guest_that_is_off_writes_nothing() -> None:
     lab.ask("turn-off", vm="LOG")
 
     assert days_in(lab) == math.inf
+
+
+def test_disks_on_two_volumes_share_their_guests_rate() -> None:
+    lab = filling_volume(free_gb=200)
+    cluster = lab.world.cluster
+    vm = cluster.vms[lab.vms["LOG"].id]
+    elsewhere = disk_in(replace(vm.disks[0], path="D:\\more.vhdx"), StoragePlace(local_node=vm.owner))
+
+    runway = space_runway(cluster, place_in(lab), planned=[replace(vm, disks=(*vm.disks, elsewhere))])
+
+    assert runway.days == pytest.approx(200 / (GB_A_DAY / 2))
+
+
+def test_history_tells_how_long_the_rest_lasts(tmp_path: Path) -> None:
+    """Three readings show 10 GB more a day, and no guest of the lab writes."""
+    files = []
+    for days in (0, 10, 20):
+        content = inventory_with("volume", (600 - 10 * days) * GIB)
+        content["collected"] = (READ_AT + timedelta(days=days)).isoformat()
+        files.append(tmp_path / f"{days}.json")
+        files[-1].write_text(json.dumps(content), encoding="utf-8")
+    lab = Lab.inventory(files[-1])
+    lab.add_readings(files[:-1])
+
+    runways = (space_runway(lab.world.cluster, place_of_app(lab), more_gb * GIB) for more_gb in (0, 300))
+
+    assert [runway.days for runway in runways] == pytest.approx([40, 10], abs=0.5)
+
+
+def test_thin_volume_only_lasts_as_long_as_its_pool() -> None:
+    pool = '[pool]\ndrives = 4\ndrive_size = "500 GB"\n[[pool.volume]]\nname = "Volume1"\nsize = "8 TB"\nthin = true\n'
+    lab = lab_of(nodes_of("AB", 64, "2025") + writing_vm("LOG", "A", 1) + pool)
+    cluster = lab.world.cluster
+    vm = cluster.vms[lab.vms["LOG"].id]
+    disk = replace(vm.disks[0], kind=DiskKind.DYNAMIC, size_bytes=8_000 * GIB)
+    neighbor = replace(vm, disks=(disk,))
+
+    runway = space_runway(cluster, place_in(lab), planned=[neighbor])
+
+    assert runway.days == pytest.approx(unallocated_bytes(cluster.pool) / GIB / (2 * GB_A_DAY), rel=0.01)
 
 
 def test_checkpoint_fills_a_volume_when_the_engine_does() -> None:
