@@ -34,6 +34,14 @@ from tests.harness.inventories.places_with_space import inventory_with, lab_from
 FAILOVER, MEMORY, SPACE = StandingQuestion
 GB_A_DAY = 86_400 * 1e6 / GIB
 """What 1 MB/s comes to."""
+_WITHOUT_DRIVER = """
+[[vm]]
+name = "NEW"
+node = "B"
+memory = { dynamic = true, startup = "40 GB", minimum = "2 GB", maximum = "48 GB" }
+load = { memory = 0.1 }
+integration_components = false
+"""
 
 
 def row_of(forecast) -> dict[StandingQuestion, AfterwardAnswer]:
@@ -212,6 +220,7 @@ def test_peak_is_that_of_the_true_demands_if_a_trial_has_replaced_them() -> None
         pytest.param(dynamic_vm("NEW", "B", 3, 30), False, id="dynamic, fits"),
         pytest.param(dynamic_vm("NEW", "B", 3, 44), True, id="dynamic"),
         pytest.param(dynamic_vm("NEW", "B", 3, 44) + 'state = "off"\n', True, id="dynamic, not started yet"),
+        pytest.param(_WITHOUT_DRIVER, True, id="keeps its startup memory"),
     ],
 )
 def test_arriving_vm_counts_with_its_own_peak(arriving: str, is_short: bool) -> None:

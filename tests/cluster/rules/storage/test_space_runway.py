@@ -76,16 +76,18 @@ def test_history_tells_how_long_the_rest_lasts(tmp_path: Path) -> None:
     assert [runway.days for runway in runways] == pytest.approx([40, 10], abs=0.5)
 
 
-def test_thin_volume_only_lasts_as_long_as_its_pool() -> None:
-    pool = '[pool]\ndrives = 4\ndrive_size = "500 GB"\n[[pool.volume]]\nname = "Volume1"\nsize = "8 TB"\nthin = true\n'
-    lab = lab_of(nodes_of("AB", 64, "2025") + writing_vm("LOG", "A", 1) + pool)
+def test_thin_volume_is_full_when_the_guests_of_another_have_filled_the_pool() -> None:
+    pool = '[pool]\ndrives = 4\ndrive_size = "500 GB"\n'
+    for name, is_new in (("Volume1", "false"), ("Quiet", "true")):
+        pool += f'[[pool.volume]]\nname = "{name}"\nsize = "8 TB"\nthin = true\nnew = {is_new}\n'
+    lab = lab_of(nodes_of("AB", 64, "2025") + writing_vm("LOG", "A", 1, 'volume = "Volume1"') + pool)
     cluster = lab.world.cluster
     vm = cluster.vms[lab.vms["LOG"].id]
     disk = replace(vm.disks[0], kind=DiskKind.DYNAMIC, size_bytes=8_000 * GIB)
-    neighbor = replace(vm, disks=(disk,))
 
-    runway = space_runway(cluster, place_in(lab), planned=[neighbor])
+    runway = space_runway(cluster, StoragePlace(lab.volumes["Quiet"].id), planned=[replace(vm, disks=(disk,))])
 
+    # A mirror writes everything twice.
     assert runway.days == pytest.approx(unallocated_bytes(cluster.pool) / GIB / (2 * GB_A_DAY), rel=0.01)
 
 
