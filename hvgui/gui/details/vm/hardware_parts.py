@@ -113,8 +113,8 @@ def memory_part(view: ClusterView, vm: VirtualMachine) -> HardwarePart:
     settings = vm.memory.settings
     is_assumed = rests_on_stand_in(cluster, vm, Input.VM_MEMORY)
     if vm.assigned_bytes and not is_last_known(cluster, vm):
-        size = tr("{size} of memory", size=format_bytes(vm.assigned_bytes))
-        title = marked(size, is_sample_assumed(cluster, vm, Input.VM_MEMORY))
+        size = marked(format_bytes(vm.assigned_bytes), is_sample_assumed(cluster, vm, Input.VM_MEMORY))
+        title = tr("{size} of memory", size=size)
     else:
         size = tr("{size} at startup", size=format_bytes(settings.startup_bytes))
         title = _if_known(size, tr("Memory wasn't read"), is_assumed=is_assumed)
