@@ -13,7 +13,8 @@ from typing import Any
 import pytest
 
 from hvgui import Lab
-from hvgui.exchange.building.sample_editions import newest_edition
+from hvgui.exchange.building.sample_editions import EDITIONS, newest_edition, released_name
+from hvgui.exchange.building.samples import sample_names
 from tests.bench import run_tiny, speed, workloads
 from tests.bench.plain_inventory import plain_inventory
 
@@ -150,6 +151,14 @@ def test_whole_table_replaces_the_one_in_the_guide(
 
     speed.main(["day", "--against", speed.STORM_BASELINE, "--size", "full"])
     assert "7 VMs | 3.00 s | 1.00 s | 3.00 |  |  |" in capsys.readouterr().out, "the aim refers to another commit"
+
+
+def test_guide_gives_the_speed_of_the_editions_that_the_start_page_opens() -> None:
+    table = speed.PAGE.read_text(encoding="utf-8").partition("<!-- end of speed -->")[0]
+    measured = {name for name in (*sample_names(), *EDITIONS) if f"`{name}`" in table or f" {name}`" in table}
+    assert measured, "no sample is named"
+    outdated = {name for name in measured if name != newest_edition(released_name(name))}
+    assert not outdated, "Measure again with tests/bench/speed.py --alone --write."
 
 
 @pytest.mark.parametrize(
