@@ -1,6 +1,6 @@
 """What the forecast of a live migration costs beside a bare run of it: `python tests/bench/forecast_speed.py`.
 
-FILE01 of `medium-business-4` migrates at 100 Mbit/s and at 2.5 Gbit/s. A bare run restores the same saved state, and
+FILE01 of the medium business migrates at 100 Mbit/s and at 2.5 Gbit/s. A bare run restores the same saved state, and
 migrates the VM second by second, without graphs or verdicts. A trial also jumps over quiet seconds.
 All are the lowest processor times of several runs, as a worker has them.
 The aim is that a slider's forecast costs at most 1.5 times a bare run.
@@ -19,6 +19,7 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Unwatched, World
+from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.graphs.migration_scene import metrics_of
 from hvgui.lab.forecasts.migration_experiment import MigrationRoute, find_route, requests_to_set
@@ -72,7 +73,7 @@ def _measure(world: World, route: MigrationRoute, bytes_per_second: float) -> No
 
 def main() -> None:
     """Measure both speeds."""
-    world = new_world(sample("medium-business-4"), 1)
+    world = new_world(sample(newest_edition("todays-business")), 1)
     run.advance_to(world, 5 * NANOSECONDS, Unwatched())
     vm = next(vm for vm in world.cluster.vms.values() if vm.name == "FILE01")
     route = find_route(world.cluster, LiveMigrate(vm.id, max(world.cluster.nodes)))

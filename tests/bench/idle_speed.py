@@ -31,7 +31,8 @@ STATES = {
     "minimized": "A running lab with Migrate, minimized",
 }
 USUAL_STATES = ("lab", "practice", "migrate")
-SAMPLE = "medium-business-4"
+COMPARED_SAMPLE = "medium-business-4"
+"""The edition that older releases have too. Without `--against`, the start page's edition is measured."""
 _SETTLING_SECONDS = 0.1 if IS_TINY else 4.0
 """The window asks for Health's report and for forecasts in its first seconds."""
 _PIECE_SECONDS = 3.0
@@ -51,8 +52,8 @@ class UntouchedWindow:
         self.app = Application(self.qt)
         self.window = self.app.window
 
-    def enter(self, state: str) -> None:
-        self.app.open_first(None if state in ("start", "practice") else SAMPLE)
+    def enter(self, state: str, sample: str) -> None:
+        self.app.open_first(None if state in ("start", "practice") else sample)
         self.window.show()
         self.window.resize(1366, 728)
         if state == "practice":
@@ -124,10 +125,10 @@ def _worker_seconds() -> float:
     return sum(sum(child.cpu_times()[:2]) for child in psutil.Process().children(recursive=True))
 
 
-def measure_here(state: str, seconds: float) -> tuple[float, float]:
+def measure_here(state: str, sample: str, seconds: float) -> tuple[float, float]:
     """Return the share of a core of all processes, and that of the window's thread."""
     window = UntouchedWindow()
-    window.enter(state)
+    window.enter(state, sample)
     elapsed = all_seconds = thread_seconds = 0.0
     while elapsed < seconds:
         if state == "practice":
@@ -145,7 +146,7 @@ def measure_here(state: str, seconds: float) -> tuple[float, float]:
     return all_seconds / elapsed, thread_seconds / elapsed
 
 
-def measure(checkout: Path, state: str, seconds: float) -> tuple[float, float]:
+def measure(checkout: Path, state: str, sample: str, seconds: float) -> tuple[float, float]:
     """Measure a checkout in a new process, with its own libraries if it has any."""
     own_python = checkout / ".venv" / "bin" / "python"
     python = own_python if own_python.exists() else sys.executable
@@ -154,10 +155,16 @@ def measure(checkout: Path, state: str, seconds: float) -> tuple[float, float]:
         variables["PYTHONPATH"] = str(checkout)
         if sys.platform == "linux" and not {"DISPLAY", "WAYLAND_DISPLAY"} & set(variables):
             variables["QT_QPA_PLATFORM"] = "offscreen"
-        command = [python, __file__, state, "--here", "--seconds", str(seconds)]
+        command = [python, __file__, state, "--here", sample, "--seconds", str(seconds)]
         printed = subprocess.run(command, env=variables, stdout=subprocess.PIPE, text=True, check=True).stdout
     whole, thread = map(float, printed.split())
     return whole, thread
+
+
+def _newest_sample() -> str:
+    from hvgui.exchange.building.sample_editions import newest_edition  # noqa: PLC0415  older releases may lack it
+
+    return newest_edition("todays-business")
 
 
 def _described(shares: tuple[float, float]) -> str:
@@ -169,18 +176,20 @@ def main() -> None:
     parser.add_argument("states", nargs="*", metavar="STATE", help=f"any of {', '.join(STATES)}")
     parser.add_argument("--against", type=Path, metavar="CHECKOUT", help="a checkout to compare with")
     parser.add_argument("--seconds", type=float, default=30.0)
-    parser.add_argument("--here", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--here", metavar="SAMPLE", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if unknown := set(options.states) - set(STATES):
         parser.error(f"there is no state named {', '.join(sorted(unknown))}")
     if options.here:
-        print(*measure_here(options.states[0], options.seconds))  # noqa: T201
+        print(*measure_here(options.states[0], options.here, options.seconds))  # noqa: T201
         return
+    sample = COMPARED_SAMPLE if options.against else _newest_sample()
     for state in options.states or USUAL_STATES:
-        now = measure(TOP, state, options.seconds)
+        now = measure(TOP, state, sample, options.seconds)
         line = f"{STATES[state]}: {_described(now)}"
         if options.against:
-            line += f", against {_described(measure(options.against.resolve(), state, options.seconds))}"
+            before = measure(options.against.resolve(), state, sample, options.seconds)
+            line += f", against {_described(before)}"
         print(line, flush=True)  # noqa: T201
 
 
