@@ -99,6 +99,10 @@ _STOPS = {
     "vm-lost": _FAILURE,
 }
 _STARTS = {"start-began": _START, "failover-began": _FAILURE}
+_UNFINISHED_STARTS = {
+    "start-cancelled": _Cause(MarkKind.OFF, "Start canceled", "Start canceled"),
+    "start-failed": _Cause(MarkKind.OFF, "Start failed", "Start failed"),
+}
 _OFFLINE_MOVES = {TaskKind.QUICK_MIGRATION: _QUICK_MIGRATION, TaskKind.MOVE: _MOVE}
 _BEGINNINGS_OF_MOVES = {f"{kind.value}-began": cause for kind, cause in _OFFLINE_MOVES.items()}
 _ENDS_OF_MOVES = {f"{kind.value}-succeeded": cause for kind, cause in _OFFLINE_MOVES.items()}
@@ -237,9 +241,7 @@ class _Course:
         elif code in _ENDS_OF_MOVES:
             self._end_move(_ENDS_OF_MOVES[code], details.down_seconds, event.time_ns)
         elif code in _UNFINISHED:
-            self._unfinished_ns = event.time_ns
-            if self._cause is not None and self._cause.kind is not MarkKind.OUTAGE:
-                self._may_run_since_ns = event.time_ns
+            self._end_unfinished(code, event.time_ns)
         elif code == _LOAD_CHANGED:
             self._add_moment(MarkKind.LOAD, "Load changed", event.time_ns)
         elif code != "add-disks-succeeded" or details.is_observed:  # A lab has an event for the disks themselves.
@@ -285,6 +287,13 @@ class _Course:
             self._stop(cause, time_ns)
         self._unfinished_ns = None
         self._may_run_since_ns = None
+
+    def _end_unfinished(self, code: str, time_ns: int) -> None:
+        self._unfinished_ns = time_ns
+        if self._cause is _START:
+            self._cause = _UNFINISHED_STARTS.get(code, _START)
+        if self._cause is not None and self._cause.kind is not MarkKind.OUTAGE:
+            self._may_run_since_ns = time_ns
 
     def _return(self, event: Event) -> None:
         if event.code == "reset":

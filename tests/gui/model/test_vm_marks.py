@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS, in_seconds
@@ -130,6 +131,20 @@ def test_bands_cover_exactly_the_seconds_in_which_the_vm_did_not_run(seed: int) 
         if is_running == any(band.began_ns <= time_ns <= band.ended_ns for band in bands)
     ]
     assert wrong == []
+
+
+@pytest.mark.parametrize("state", [VmState.OFF, VmState.SAVED])
+@pytest.mark.parametrize("interruption", [TurnOffVm(VM), ShutDownVm(VM), CrashNode(NODE1)])
+def test_band_of_a_start_is_no_longer_than_its_task(state: VmState, interruption: Request) -> None:
+    """The VM has never run in this lab, so no earlier stop gives its band a name."""
+    lab = Lab(lab_record(guest(0, gigabytes=1, state=state), nodes=3, profile=PROFILES["2012 R2"]))
+    lab.ask(StartVm(VM))
+    lab.until(1)
+    run.apply(lab.world, interruption, lab.sink)
+    lab.until(300)
+    start = lab.sink.tasks[0]
+    (mark,) = _marks(lab)
+    assert (mark.title == "Start") is (mark.ended_ns == start.ended_ns)
 
 
 def _moment(title: str, seconds: int, kind: MarkKind = MarkKind.CHANGE) -> VmMark:
