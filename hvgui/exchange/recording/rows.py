@@ -22,7 +22,7 @@ from hvgui.exchange.files.sqlite_files import RECORDING_MARK, harden, real_path,
 from hvgui.exchange.recording.errors import RecordingError
 
 APPLICATION_ID = int.from_bytes(RECORDING_MARK)
-VERSION = 6
+VERSION = 7
 """Version 2 has added tables, and later versions records of steps that an older hvgui would skip or misread."""
 PAGE_BYTES = 8_192
 MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23

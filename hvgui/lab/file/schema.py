@@ -40,7 +40,7 @@ from hvgui.lab.messages.errors import DamagedLabError, ForeignFileError, LabErro
 
 APPLICATION_ID = 0x4856_4C42
 """`HVLB`, the ID that `file` and SQLite read from the header."""
-VERSION = 14
+VERSION = 15
 """`user_version` of the files written by this hvgui.
 
 It's raised at most once per release, when the tables or the kinds of records in them change. An older hvgui then
@@ -123,6 +123,7 @@ LAYOUTS: dict[int, tuple[str, ...]] = {
     11: TABLES,
     12: TABLES,
     13: TABLES,
+    14: TABLES,
     VERSION: TABLES,
 }
 """The tables of every version that can be read."""

@@ -246,6 +246,11 @@ def _from_13_to_14(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
     _copy_tables(old, new, 13)
 
 
+def _from_14_to_15(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """Version 15 has kinds of records that hvgui 0.13 can't read."""
+    _copy_tables(old, new, 14)
+
+
 def _copy_tables(old: sqlite3.Connection, new: sqlite3.Connection, version: int) -> None:
     for table in table_names(version):
         _copy_table(old, new, table)
@@ -271,6 +276,7 @@ STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
     11: _from_11_to_12,
     12: _from_12_to_13,
     13: _from_13_to_14,
+    14: _from_14_to_15,
 }
 """The migration from each older version to the next."""
 

@@ -42,6 +42,7 @@ FILE_VERSIONS = {
     "0.11": 12,
     "0.12": 13,
     "0.13": 14,
+    "0.14": 15,
 }
 """The version of the lab files that each release writes. Lines are only ever added."""
 
