@@ -20,7 +20,7 @@ from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.screens import use_screen
 from tests.harness.window.user_actions import select_object
 
-FAILOVER, MEMORY, SPACE = StandingQuestion
+FAILOVER, MEMORY, SPACE, *_ = StandingQuestion
 
 
 @pytest.fixture

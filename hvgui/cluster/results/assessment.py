@@ -11,6 +11,7 @@ from collections.abc import Iterable
 
 import msgspec
 
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import Answer, StatedVerdict
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId, VolumeId
@@ -57,6 +58,15 @@ class Aspect(enum.Enum):
     HOST_RESTART = "restart of the host"
 
 
+_QUESTIONS = {
+    Aspect.N_MINUS_1: StandingQuestion.FAILOVER,
+    Aspect.SITES: StandingQuestion.SITE,
+    Aspect.MEMORY: StandingQuestion.MEMORY,
+    Aspect.PROCESSORS: StandingQuestion.PROCESSORS,
+    Aspect.SPACE: StandingQuestion.SPACE,
+}
+
+
 class Statement(msgspec.Struct, frozen=True, gc=False):
     """One result of an assessment."""
 
@@ -89,6 +99,14 @@ class Statement(msgspec.Struct, frozen=True, gc=False):
     def badness(self) -> tuple[int, float]:
         """Return the key for comparing statements on the same aspect."""
         return self.rating.rank, self.amount
+
+    @property
+    def margin(self) -> MarginKey | None:
+        """Return the margin that it's about, if the row Afterward can speak of the same."""
+        if self.aspect not in _QUESTIONS:
+            return None
+        place = None if self.volume is None else (self.volume, None, None, "")
+        return MarginKey(_QUESTIONS[self.aspect], self.node, place)
 
 
 def stated(aspect: Aspect, rating: Rating, title: str, consequence: str, remedy: str, code: str) -> Statement:

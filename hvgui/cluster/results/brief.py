@@ -9,7 +9,7 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.results.afterward import AfterwardAnswer
+from hvgui.cluster.results.afterward import AfterwardAnswer, MarginKey
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
 
@@ -35,6 +35,8 @@ class Remark(msgspec.Struct, frozen=True, gc=False):
     text: str
     code: str = ""
     """The code of the problem that it reports, by which its remedy is looked up."""
+    margin: MarginKey | None = None
+    """The resource and the object that it warns of, if the row Afterward can speak of the same."""
 
 
 class Detail(msgspec.Struct, frozen=True):
@@ -88,7 +90,14 @@ class Brief(msgspec.Struct, frozen=True):
     figures: tuple[Figure, ...] = ()
     """Up to three, with the most important one first: a narrow dialog drops the last."""
     afterward: tuple[AfterwardAnswer, ...] = ()
-    """The row Afterward: an answer for each standing question that the job touches."""
+    """The row Afterward: up to three answers, on failover, the peak and the space."""
+    margin: MarginKey | None = None
+    """What the sentence warns of, as in a `Remark`."""
+
+    @property
+    def lead(self) -> Remark:
+        """Return the sentence as a remark."""
+        return Remark(self.rating, as_sentence(self.sentence), self.code, self.margin)
 
     @property
     def summary(self) -> str:
@@ -133,14 +142,14 @@ class Brief(msgspec.Struct, frozen=True):
     def leading_risk(self) -> Remark | None:
         """Return the sentence if it reports trouble or an unknown fact. Without a code, a gray one is only waiting."""
         if self.rating.is_trouble or (self.rating is Rating.UNKNOWN and self.code not in ("", PENDING)):
-            return Remark(self.rating, as_sentence(self.sentence), self.code)
+            return self.lead
         return None
 
     @property
     def reasons(self) -> tuple[Remark, ...]:
         """Return all remarks, including the one that was promoted to the leading sentence."""
         if self.outcome:
-            return (Remark(self.rating, as_sentence(self.sentence), self.code), *self.remarks)
+            return (self.lead, *self.remarks)
         return self.remarks
 
     @property
@@ -223,12 +232,12 @@ def led_by(brief: Brief, reason: Remark) -> Brief:
     if brief.sentence == reason.text or (brief.code == PROMISE and reason.code and brief.rating is Rating.GOOD):
         pass
     elif outcome or brief.rating.is_trouble:
-        remarks.insert(0, Remark(brief.rating, as_sentence(brief.sentence), brief.code))
+        remarks.insert(0, brief.lead)
     elif is_made_conditional(brief.rating, reason):
         outcome = f"Only if no fault interferes: {as_sentence(brief.sentence)}"
     else:
         outcome = as_sentence(brief.sentence)
-    led = replace(brief, sentence=reason.text, rating=reason.rating, code=reason.code)
+    led = replace(brief, sentence=reason.text, rating=reason.rating, code=reason.code, margin=reason.margin)
     return replace(led, remarks=_worst_first(remarks), outcome=outcome)
 
 
@@ -256,7 +265,8 @@ def varied(statements: Iterable[Statement]) -> list[Statement]:
 
 def forecast_remarks(worse: Assessment) -> list[Remark]:
     """Return the problems that a change causes, in the future tense."""
-    return [Remark(trouble.rating, trouble.forecast or trouble.sentence) for trouble in varied(worse.troubles)]
+    troubles = varied(worse.troubles)
+    return [Remark(trouble.rating, trouble.forecast or trouble.sentence, margin=trouble.margin) for trouble in troubles]
 
 
 def rests_on(assessment: Assessment) -> Detail:

@@ -211,6 +211,8 @@ def _remark(option: VolumeOption) -> str:
         return tr("{file_system} isn't suited to virtual disks", file_system=option.fat_name)
     if option.days_left is not None and option.runs_out_soon and not option.obstacle:
         return tr("Would be full in about {time}", time=runway_text(option.days_left))
+    if option.overloaded_storage:
+        return tr("Would overload {storage} at its peak", storage=option.overloaded_storage)
     if option.home_of:
         return tr("Has the other disks of {vm}", vm=option.home_of)
     return _remark_on_access(option)
@@ -231,6 +233,8 @@ def _spoken_text(option: VolumeOption) -> str:
 
 
 def _tooltip(option: VolumeOption) -> str:
+    if option.overloaded_storage and not (option.obstacle or option.concern):
+        return _spoken_text(option)
     if option.rating.is_trouble or option.runs_out_soon:
         return option.obstacle or option.concern or option.outlook
     if option.size is None or option.may_need_more:

@@ -22,7 +22,15 @@ _SIGN_PIXELS = 14
 _SIGN_GAP = 5
 _GAP = 16
 _PADDING = 4
-_TOPICS = {StandingQuestion.FAILOVER: "Failover", StandingQuestion.MEMORY: "Memory", StandingQuestion.SPACE: "Space"}
+_TOPICS = {
+    StandingQuestion.FAILOVER: "Failover",
+    StandingQuestion.SITE: "Sites",
+    StandingQuestion.MEMORY: "Memory",
+    StandingQuestion.PROCESSORS: "Processors",
+    StandingQuestion.STORAGE: "Storage",
+    StandingQuestion.SPACE: "Space",
+    StandingQuestion.START: "Space",
+}
 _WORDS_FIRST = (Rating.WARNING, NEUTRAL, Rating.UNKNOWN, Rating.GOOD)
 
 

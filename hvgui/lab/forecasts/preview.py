@@ -137,6 +137,8 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     """The VMs for which the requests may make room. Paused ones that get too little of it count in the `harm`."""
     max_points: int = _MAX_POINTS
     """With fewer, a long preview is ready sooner. Its points are then some of the usual ones."""
+    has_measured_demands: bool = False
+    """Whether the first requests only hold guests at their measured demand. Afterward then judges their whole load."""
 
 
 class Preview(msgspec.Struct, frozen=True, eq=False):
@@ -468,7 +470,13 @@ class _RecordedTrial:
         self._deadline = clock() + MAX_WORK_SECONDS
         self._recording = _Recording(fork, question)
         requests = (*question.requests, *question.then)
-        self.job = JobTrial(fork, requests, self._recording, awaited=question.awaited)
+        self.job = JobTrial(
+            fork,
+            requests,
+            self._recording,
+            awaited=question.awaited,
+            has_measured_demands=question.has_measured_demands,
+        )
         self._recording.begun = self.job.begun
         self._recording.add_point(fork)
         self._relief = None

@@ -47,6 +47,7 @@ from hvgui.lab.health.findings.current_problems import (
 )
 from hvgui.lab.health.findings.growth import growth_findings
 from hvgui.lab.health.findings.migration_networks import migration_network_findings
+from hvgui.lab.health.findings.peaks import peak_findings, start_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
 from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
@@ -243,6 +244,8 @@ def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
         **{kinds[0]: partial(find, cluster) for find, kinds in SHARED_FINDERS.items()},
         "missing-iso": lambda: bound,
         "no-reserve": partial(capacity_findings, evidence, explained),
+        "peak": partial(peak_findings, evidence),
+        "no-space-to-start": partial(start_findings, evidence),
         "runs-out": partial(growth_findings, evidence),
         "together": partial(apart_findings, evidence),
         "stays-off": partial(host_findings, evidence),

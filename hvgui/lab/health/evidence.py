@@ -30,6 +30,7 @@ from hvgui.requests.verdicts.failure_text import (
     state_each_node,
 )
 from hvgui.requests.verdicts.failures import FailureVerdicts
+from hvgui.requests.verdicts.margins import Margins
 
 _MAX_VMS_AT_FIRST_LOOK = 100
 _MAX_VMS_TRIED = 500
@@ -80,6 +81,11 @@ class HealthEvidence:
     def verdicts(self) -> FailureVerdicts:
         """Return the object that judges failures."""
         return FailureVerdicts(self.cluster)
+
+    @cached_property
+    def margins(self) -> Margins:
+        """Return the margins by which jobs are judged too."""
+        return Margins(self.cluster)
 
     @property
     def spare(self) -> SpareCapacity:

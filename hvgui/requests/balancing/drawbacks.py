@@ -31,7 +31,7 @@ class Drawbacks(NamedTuple):
     is_suspected: bool = False
     """Whether migrations were slow or failed on another of the node's routes, for which it may be to blame."""
     starves_guests: bool = False
-    """Whether guests would be short of memory at the node's peak."""
+    """Whether guests would be short of memory or processors at the node's peak."""
 
     @property
     def rank(self) -> tuple[bool, ...]:

@@ -36,6 +36,7 @@ from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.network.switches import NetworkOutages, macs_left, uncommon_switches
 from hvgui.cluster.rules.numa import nodes_without_spanning
+from hvgui.cluster.rules.peak_loads import processor_load
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -76,6 +77,7 @@ COVER_STARS = 1.0
 SHORT_STARS = 1.0
 """Maximum stars for a node whose guests would be short of memory at their peak."""
 SHORT_AT_PEAK = "Its guests would be short of memory at the peak"
+OVERLOADED_AT_PEAK = "Its processors would be overloaded at the peak"
 HALF_READ_STARS = 1.0
 """Maximum stars for a node that lacks a fact on which the move depends. One with a known fault has fewer."""
 MIN_STARS = 0.5
@@ -168,7 +170,7 @@ class Target(msgspec.Struct, frozen=True):
     node_failure: StatedVerdict | None = None
     """Whether any one node can fail with the VM here. None: the node isn't suitable."""
     drawbacks: Drawbacks = Drawbacks()
-    """Only the targets of a migration have any, apart from a lack of memory at the peak."""
+    """Only the targets of a migration have any, apart from a lack at the peak."""
 
     @property
     def standing(self) -> tuple[int, bool, tuple[bool, ...], float]:
@@ -301,15 +303,22 @@ class HostRatings:
             yield self._with_peak(target, vm) if vm.state.holds_memory else target
 
     def _with_peak(self, target: Target, vm: VirtualMachine) -> Target:
-        """Return a target that comes after those with enough memory, if its guests would be short at their peak."""
-        if not target.is_suitable or not self._would_be_short(vm, target.node):
+        """Return a target that comes after the others, if it would lack memory or processors at its peak."""
+        lack = self._lack_at_peak(vm, target.node) if target.is_suitable else ""
+        if not lack:
             return target
-        drawbacks = target.drawbacks._replace(starves_guests=True, text=SHORT_AT_PEAK)
+        drawbacks = target.drawbacks._replace(starves_guests=True, text=lack)
         stars = min(target.stars, SHORT_STARS)
-        return replace(target, drawbacks=drawbacks, stars=stars, explanation=f"{target.explanation}. {SHORT_AT_PEAK}")
+        return replace(target, drawbacks=drawbacks, stars=stars, explanation=f"{target.explanation}. {lack}")
 
-    def _would_be_short(self, vm: VirtualMachine, node: NodeId) -> bool:
-        return would_be_short(self._cluster, node, [*self._taken.get(node, ()), vm])
+    def _lack_at_peak(self, vm: VirtualMachine, node: NodeId) -> str:
+        """Return what a node would lack with the VM, by the margins of Afterward, or an empty string."""
+        arriving = [*self._taken.get(node, ()), vm]
+        if would_be_short(self._cluster, node, arriving):
+            return SHORT_AT_PEAK
+        if processor_load(self._cluster, node, arriving).is_beyond:
+            return OVERLOADED_AT_PEAK
+        return ""
 
     def _doubted_for(self, vm: VirtualMachine) -> set[NodeId]:
         """Return the nodes that weren't read in full, or that may refuse the VM on the real cluster."""
@@ -367,7 +376,7 @@ class HostRatings:
         for index, node in enumerate(nodes):
             if node in doubted or self._outages.network(vm, node):
                 break
-            if not self._would_be_short(vm, node):
+            if not self._lack_at_peak(vm, node):
                 return [node, *nodes[:index], *nodes[index + 1 :]]
         return nodes
 
@@ -515,7 +524,7 @@ class HostRatings:
         placed: list[NodeId | None] = []
         for _ in range(count):
             best = self._best(machine, with_room)
-            while best is not None and self._would_be_short(machine, best):
+            while best is not None and self._lack_at_peak(machine, best):
                 with_room.remove(self._cluster.nodes[best])
                 best = self._best(machine, with_room)
             if best is None or self._memory[best] < machine.memory_bytes:

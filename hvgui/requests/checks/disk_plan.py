@@ -32,6 +32,7 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.base_images import vms_with_image_in
 from hvgui.cluster.rules.storage.file_users import comparable_path, other_users
@@ -483,7 +484,7 @@ class DiskPlan:
             growth_bytes = own_growth_bytes + growth_ahead(cluster, place)
             if growth_bytes > option.left_bytes:
                 text = overcommitted_text(option.name, growth_bytes, option.left_bytes)
-                yield overcommitted_warning(text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
+                yield overcommitted_warning(place, text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
 
 
 # The files of disks
@@ -646,11 +647,13 @@ def with_frozen_files(
 # Volumes and LUNs
 
 
-def overcommitted_warning(text: str, *, do_own_disks_fit: bool) -> Problem:
+def overcommitted_warning(place: StoragePlace, text: str, *, do_own_disks_fit: bool) -> Problem:
     """Return the warning that disks can outgrow their place. What other disks may do someday isn't the job's harm."""
     kind = GrowthOfOthers if do_own_disks_fit else Problem
     consequence = "If the volume becomes full, its virtual machines are paused until there is free space."
-    return kind("overcommitted", text, consequence, Severity.WARNING)
+    return kind(
+        "overcommitted", text, consequence, Severity.WARNING, margin=MarginKey(StandingQuestion.SPACE, place=place)
+    )
 
 
 def overcommitted_text(place: str, growth_bytes: int, free_bytes: int) -> str:

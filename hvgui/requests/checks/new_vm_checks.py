@@ -50,7 +50,7 @@ from hvgui.requests.checks.disk_plan import (
 )
 from hvgui.requests.checks.space_checks import low_reserve_text, reserve_warnings, shortage, unread_space_warnings
 from hvgui.requests.checks.start_checks import switch_problems
-from hvgui.requests.core.problems import Problem, blockers, warning
+from hvgui.requests.core.problems import Problem, blockers, space_warning, warning
 
 LONGEST_NAME = 100
 """Maximum length of a VM's name, as in Hyper-V Manager."""
@@ -412,7 +412,7 @@ def first_start_warnings(cluster: Cluster, machine: VirtualMachine) -> Iterator[
         text = f"{machine.name} won't start, because its memory file needs {needed}, and {name} will have {left} left."
         yield warning("will-not-start", text, "Select another location, or free some space.")
     elif text := low_reserve_text(cluster, place, files_there_bytes + machine.memory_bytes):
-        yield warning("little-room", f"Once {machine.name} runs, {text}", "Free some space there first.")
+        yield space_warning(place, f"Once {machine.name} runs, {text}", "Free some space there first.")
 
 
 def new_files_reserve_warnings(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
@@ -466,7 +466,7 @@ def fit_problems(
         if source_of(cluster, RecordFact.FILE_SIZES, machine).is_guess:
             # Both figures would count that file as empty.
             text = f"The disks on {name} may grow by more than will be free."
-        yield overcommitted_warning(text, do_own_disks_fit=own_growth_bytes <= left_bytes)
+        yield overcommitted_warning(place, text, do_own_disks_fit=own_growth_bytes <= left_bytes)
 
 
 def growth_in(cluster: Cluster, machine: VirtualMachine, place: StoragePlace) -> int:

@@ -26,7 +26,7 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.needs import gap_of_vm, unread_warning
-from hvgui.requests.core.problems import NOT_READ, Problem, warning
+from hvgui.requests.core.problems import NOT_READ, Problem, space_warning
 
 FILES_NOT_READ = "files-not-read"
 SELECT_ANOTHER = "Look that up first, or select another location."
@@ -139,7 +139,7 @@ def unread_disks_warnings(
 def reserve_warnings(cluster: Cluster, place: StoragePlace, needed_bytes: int) -> Iterator[Problem]:
     """Warn if a write fits, but takes from the reserve of a system drive."""
     if text := low_reserve_text(cluster, place, needed_bytes):
-        yield warning("little-room", text, "Free some space there first.")
+        yield space_warning(place, text, "Free some space there first.")
 
 
 def low_reserve_text(cluster: Cluster, place: StoragePlace, needed_bytes: int) -> str:

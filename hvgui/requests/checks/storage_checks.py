@@ -30,7 +30,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.requests.checks.space_checks import read_again, reserve_warnings, shortage, unread_space_warnings
-from hvgui.requests.core.problems import Problem, vm_names, warning
+from hvgui.requests.core.problems import Problem, space_warning, vm_names, warning
 
 CRITICAL_FREE_BYTES = 200 * MIB
 """With less free space than this, Hyper-V up to 2012 R2 pauses the VMs whose disks grow on the volume."""
@@ -155,7 +155,7 @@ def save_room_warnings(
         needed_bytes = saved_bytes + also_written[place]
         if lack := shortage(cluster, place, needed_bytes):
             text = f"Saving the virtual machines can take {lack.needed} on {lack.name}, which has {lack.free} free."
-            yield warning("little-room", lack.with_reserve(text), "Free some space there, or shut them down first.")
+            yield space_warning(place, lack.with_reserve(text), "Free some space there, or shut them down first.")
         else:
             yield from reserve_warnings(cluster, place, needed_bytes)
             yield from unread_space_warnings(cluster, place, 0, "the saved memory fits", read_again(cluster))

@@ -10,8 +10,9 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.storage.neighbors import lun_of
+from hvgui.cluster.rules.storage.neighbors import lun_of, san_of
 from hvgui.cluster.rules.storage.new_files import folder_on_drive, new_root
 from hvgui.cluster.rules.storage.node_drives import drives_of
 from hvgui.cluster.rules.storage.space_runway import is_clearly_shorter, runway_text, space_runway
@@ -74,6 +75,8 @@ class VolumeOption(msgspec.Struct, frozen=True):
     """Whether the place's history says that it runs out soon. A check warns of that, with or without the files."""
     shortens_runway: bool = False
     """Whether the files make the place run out soon, and clearly sooner. The row Afterward warns of that."""
+    overloaded_storage: str = ""
+    """The name of its SAN or pool, if the VMs that come would overload that at its peak. The row warns of that too."""
 
     @property
     def is_known(self) -> bool:
@@ -149,7 +152,11 @@ class VolumeOption(msgspec.Struct, frozen=True):
         cause = ""
         if self.rating is Rating.BAD:
             cause = FILLS_VOLUME
-        return Problem(code, self.concern, remedy, Severity.WARNING, cause)
+        # A node stands for all its drives here, so only the row can tell which one it is.
+        place = None if self.place.is_local else self.place
+        return Problem(
+            code, self.concern, remedy, Severity.WARNING, cause, MarginKey(StandingQuestion.SPACE, place=place)
+        )
 
     @property
     def rating(self) -> Rating:
@@ -160,7 +167,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
             return Rating.WARNING  # A desktop's drive is often nearly full, and that only warns.
         if self.concern:
             return rating_of_space(self.share_after, self.days_left)
-        if self.shortens_runway:
+        if self.shortens_runway or self.overloaded_storage:
             return Rating.WARNING
         if self.is_unread:
             return Rating.UNKNOWN
@@ -252,6 +259,28 @@ def volume_options(
     if cluster.is_standalone:  # No drive binds a VM more than another, so room comes first.
         options.sort(key=lambda option: (bool(option.obstacle), bool(option.fat_name), option.rating.is_trouble))
     return options
+
+
+def with_storage_loads(cluster: Cluster, options: Sequence[VolumeOption], planned_in: PlannedVms) -> list[VolumeOption]:
+    """Return options for the disks of running VMs, sorted again: storage that can't carry them comes later."""
+    if len(cluster.sans) < 2:
+        return list(options)  # All places would be alike, and adding up thousands of guests takes a while.
+    from hvgui.cluster.rules.peak_loads import storage_load_with, storage_loads  # noqa: PLC0415  the start page must not wait for numpy
+
+    loads = storage_loads(cluster, cluster.vms.values())
+    places = {san_of(cluster, option.place): option.place for option in options}
+    overloaded: dict[SanId | None, str] = {}
+    for san, load in loads.items():
+        if san not in places:
+            continue
+        with_vms = storage_load_with(load, san, planned_in(places[san]))
+        if with_vms.is_beyond and load.scale.is_worse(load.peak, with_vms.peak):
+            overloaded[san] = cluster.sans[san].name
+    if not overloaded:
+        return list(options)
+    names = (overloaded.get(san_of(cluster, option.place), "") for option in options)
+    marked = (msgspec.structs.replace(one, overloaded_storage=name) for one, name in zip(options, names, strict=True))
+    return sorted(marked, key=_rank)
 
 
 def _with_destinations(

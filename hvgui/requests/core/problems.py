@@ -14,6 +14,7 @@ from hvgui.cluster.records.storage import Lun, San, Volume
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.results.afterward import MarginKey, PlaceFields, StandingQuestion
 from hvgui.cluster.values.ids import LunId, SanId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 
@@ -68,6 +69,8 @@ class Problem(msgspec.Struct, frozen=True):
     severity: Severity = Severity.BLOCKER
     cause: str = ""
     """A more exact code, where programs already rely on one that has several causes."""
+    margin: MarginKey | None = None
+    """The resource and the object that it warns of, if the row Afterward can speak of the same."""
 
     def __str__(self) -> str:
         return f"{self.message} {self.remedy}".rstrip()
@@ -84,6 +87,12 @@ class StopsScript(Problem, frozen=True):
 def warning(code: str, message: str, remedy: str = "", *, cause: str = "") -> Problem:
     """Return a problem that doesn't refuse the request."""
     return Problem(code, message, remedy, Severity.WARNING, cause)
+
+
+def space_warning(place: PlaceFields, message: str, remedy: str, *, cause: str = "") -> Problem:
+    """Return the warning `little-room` on a place."""
+    margin = MarginKey(StandingQuestion.SPACE, place=place)
+    return Problem("little-room", message, remedy, Severity.WARNING, cause, margin)
 
 
 def no_cluster_problem(cluster: Cluster, subject: str = "This") -> Problem:

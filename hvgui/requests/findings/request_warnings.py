@@ -16,10 +16,12 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, checks_of, kind_in_table
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.core.guesses import unless_guessed
@@ -199,6 +201,9 @@ def _warning(kind: str, findings: Sequence[HealthFinding]) -> FindingWarning:
         names = dict.fromkeys(finding.objects[0].name for finding in others)
         message += f" Health has the same finding for {list_names(list(names))}."
     problem = Problem(CHECK_OF_KIND[kind].code or kind, message, first.fix.advice, Severity.WARNING, kind)
+    subject = first.objects[0] if kind == "volume-full" and not others else None
+    if subject is not None and subject.kind == "volume":
+        problem = replace(problem, margin=MarginKey(StandingQuestion.SPACE, place=StoragePlace(VolumeId(subject.id))))
     return FindingWarning(problem, findings)
 
 

@@ -17,6 +17,7 @@ from hvgui.cluster.rules.storage.node_drives import drive_at
 from hvgui.cluster.rules.storage.space_runway import (
     days_by_writing,
     days_of_space,
+    fills_space,
     is_only_short_by_writing,
     runway_text,
 )
@@ -97,7 +98,7 @@ def _full_place(cluster: Cluster, place: StoragePlace, subject: HealthObject) ->
     vms = [cluster.vms[vm] for vm in place.vms_in(cluster)]
     if not vms:
         return None
-    growing = _growing_in(cluster, vms, place)
+    growing = pausing_vms(cluster, place)
     stopped = _stopped_for_space(cluster, vms)
     return HealthFinding(
         key_of("volume-full", name),
@@ -126,7 +127,7 @@ def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     if not size_origin.source.is_known and size_origin != SIZED_FOR_TABLE:
         return None  # Its share in use rests on a size that nobody has read.
     vms = list(cluster.vms_stored_on(volume.id))
-    growing = _growing_in(cluster, vms, StoragePlace(volume.id))
+    growing = pausing_vms(cluster, StoragePlace(volume.id))
     stopped = _stopped_for_space(cluster, vms)
     title = f"{volume.name} is {100 * used_share:.0f} % full"
     if growth is not None and growth.rise is not None:
@@ -197,11 +198,13 @@ def more_space_fix(volume: Volume) -> HealthFix:
     return HealthFix(f"Extend {volume.name}, or delete files that you no longer need.")
 
 
-def growing_vms(cluster: Cluster, place: StoragePlace) -> list[VmId]:
-    """Return the VMs that can pause when a place is full. Those whose guests write new data come first."""
-    vms = [cluster.vms[vm] for vm in place.vms_in(cluster)]
-    vms.sort(key=lambda vm: -vm.load.disk_growth_bytes_per_second.usual)
-    return _growing_in(cluster, vms, place)
+def pausing_vms(cluster: Cluster, place: StoragePlace) -> list[VmId]:
+    """Return the VMs that pause when a place is full. Health, a volume's page and jobs all name these."""
+    growing = _growing_in(cluster, [cluster.vms[vm] for vm in place.vms_in(cluster)], place)
+    if cluster.profile.failures.full_volume_pauses_all or days_by_writing(cluster, place) is None:
+        return growing
+    # Only a guest that writes new data then pauses. With a history, it isn't known which ones do.
+    return [vm for vm in growing if fills_space(cluster.vms[vm])]
 
 
 def _growing_in(cluster: Cluster, vms: Sequence[VirtualMachine], place: StoragePlace) -> list[VmId]:

@@ -187,7 +187,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         if option.is_known and 0 <= option.left_bytes < ahead_bytes:
             text = overcommitted_text(option.name, ahead_bytes, option.left_bytes)
             own_growth_bytes = max(0, disk.size_bytes - disk.file_bytes) + added_growth_bytes
-            yield overcommitted_warning(text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
+            yield overcommitted_warning(place, text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
 
     def _not_larger_problem(self, cluster: Cluster, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
         smaller_bytes = self.size_bytes // 2 // MIB * MIB

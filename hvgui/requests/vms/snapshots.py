@@ -96,7 +96,7 @@ from hvgui.requests.core.powershell import (
     where_id_is,
     where_name_is,
 )
-from hvgui.requests.core.problems import CAN_FILL, Problem, blockers, warning
+from hvgui.requests.core.problems import CAN_FILL, Problem, blockers, space_warning, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
@@ -343,7 +343,7 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
                 f"{name} is almost full. Differencing disks grow with every write, and a full volume pauses its "
                 "virtual machines."
             )
-            yield warning("little-room", text, "Free some space.", cause=CAN_FILL)
+            yield space_warning(place, text, "Free some space.", cause=CAN_FILL)
     # Even an empty differencing disk is a write, at which a script stops.
     for place in places_of(cluster, vm.disks):
         memory_bytes = needed if place.holds(cluster, vm.disks[0]) else 0
@@ -411,11 +411,11 @@ def can_fill_warnings(cluster: Cluster, vm: VirtualMachine, *, is_taken: bool = 
         grown, free = format_compared_bytes(growth_bytes, room_bytes)
         if growth_bytes > room_bytes:
             text = f"The {checkpoint} can fill {name}."
-            yield warning("little-room", text, f"It can grow to {grown}, and {free} is free.", cause=CAN_FILL)
+            yield space_warning(place, text, f"It can grow to {grown}, and {free} is free.", cause=CAN_FILL)
         elif is_nearly_full(cluster, place):
             text = f"{name} is nearly full, with {free} free."
             remedy = f"The {checkpoint} can take {grown} of that. Free some space, or delete it soon."
-            yield warning("little-room", text, remedy, cause=CAN_FILL)
+            yield space_warning(place, text, remedy, cause=CAN_FILL)
 
 
 def _scarce_room_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -424,7 +424,7 @@ def _scarce_room_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
         room_bytes = known_room(cluster, place)
         if room_bytes is not None and is_nearly_full(cluster, place):
             text = f"{place.name_in(cluster)} only has {format_bytes(room_bytes)} free."
-            yield warning("little-room", text, "A merge needs space before it frees any.")
+            yield space_warning(place, text, "A merge needs space before it frees any.")
 
 
 def _other_place_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -436,7 +436,7 @@ def _other_place_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
             grown, free = format_compared_bytes(max_bytes, free_bytes)
             name = place.name_in(cluster)
             text = f"The {checkpoint} of {vm.name} can grow to {grown} on {name}, which only has {free} free."
-            yield warning("little-room", text, "Free some space.")
+            yield space_warning(place, text, "Free some space.")
 
 
 # Applying

@@ -262,4 +262,4 @@ def compare_with_lab(seed: int) -> dict[StandingQuestion, Agreement]:
             return Agreement.TOO_LATE
         return Agreement.NO_HARM_AFTER_AMBER if question in warned else Agreement.HARM_AFTER_GREEN
 
-    return {question: agreement_on(question) for question in StandingQuestion}
+    return {question: agreement_on(question) for question in _THRESHOLDS}

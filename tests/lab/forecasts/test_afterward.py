@@ -14,11 +14,14 @@ from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
 from hvgui.cluster.results.harm_answer import LOST_REDUNDANCY
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import GIB
+from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.shared_memory import would_be_short
-from hvgui.requests.core.lasting import LASTING_REQUESTS
-from hvgui.requests.verdicts.afterward import judge_afterward, judge_again
+from hvgui.requests.core.lasting import PASSING_REQUESTS
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.verdicts.afterward import judge_again
+from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.answers.left_behind import (
     dynamic_vm,
     filling_volume,
@@ -31,7 +34,7 @@ from tests.harness.answers.left_behind import (
 from tests.harness.inventories import measured_inventories
 from tests.harness.inventories.places_with_space import inventory_with, lab_from
 
-FAILOVER, MEMORY, SPACE = StandingQuestion
+FAILOVER, MEMORY, SPACE, SITE, PROCESSORS, STORAGE, START = StandingQuestion
 GB_A_DAY = 86_400 * 1e6 / GIB
 """What 1 MB/s comes to."""
 _WITHOUT_DRIVER = """
@@ -52,8 +55,8 @@ def fixed_disk(gigabytes: int) -> dict:
     return {"vm": "APP", "disks": [{"kind": "fixed", "name": "more", "size": f"{gigabytes} GB", "volume": "Volume1"}]}
 
 
-def test_every_lasting_request_exists() -> None:
-    assert REQUEST_TYPES.keys() >= LASTING_REQUESTS
+def test_every_passing_request_exists() -> None:
+    assert REQUEST_TYPES.keys() >= PASSING_REQUESTS
 
 
 # Failover
@@ -198,18 +201,20 @@ def test_guest_that_was_as_short_on_its_old_node_does_not_color_its_move() -> No
     assert forecast.brief.rating is Rating.GOOD
 
 
-def test_peak_is_that_of_the_true_demands_if_a_trial_has_replaced_them() -> None:
+@pytest.mark.parametrize(("has_measured_demands", "share"), [(True, 1 - 62 / 78), (False, 0.0)])
+def test_peak_is_that_of_the_true_demands_if_a_trial_holds_them_steady(
+    has_measured_demands: bool, share: float
+) -> None:
     lab = shared_peak()
-    before = lab.world.cluster.fork()
-    lab.ask("live-migrate", vm="RDS2", to="A")
-    lab.run_until_idle()
-    after = lab.world.cluster.fork()
-    for vm in list(after.vms.values()):
-        after.put(replace(vm, load=replace(vm.load, memory=LoadCurve(level=1.0))))
+    cluster = lab.world.cluster
+    steady = [SetLoad(vm.id, replace(vm.load, memory=LoadCurve(level=1.0))) for vm in cluster.vms.values()]
+    move = LiveMigrate(lab.vms["RDS2"].id, lab.nodes["A"].id)
+    question = PreviewQuestion((*steady, move), (), has_measured_demands=has_measured_demands)
 
-    answers = judge_afterward(before, after, [lab.vms["RDS2"].id], lambda: before, is_whole=False)
+    answers = preview(lab.world.fork(), question).harm.afterward
 
-    assert [answer.after for answer in answers] == [pytest.approx(1 - 62 / 78, abs=0.005)]
+    on_target = next(answer for answer in answers if answer.question is MEMORY and answer.node == move.to)
+    assert on_target.after == pytest.approx(share, abs=0.005)
 
 
 @pytest.mark.parametrize(

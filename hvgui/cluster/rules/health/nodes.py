@@ -100,6 +100,21 @@ CHECKS = (
         "stars.",
     ),
     HealthCheck(
+        "Node or storage overloaded at its peak",
+        ("peak",),
+        (Topic.NODE_MEMORY, Topic.VM_MEMORY, Topic.LOADS),
+        validate=None,
+        remark="In the busiest moment of a usual week, by the loads that are known",
+        why_silent="A job only warns if it makes the peak clearly worse, in its row Afterward.",
+    ),
+    HealthCheck(
+        "No space to start a VM",
+        ("no-space-to-start",),
+        (Topic.VM_MEMORY,),
+        validate=None,
+        why_silent="The lab simulates this: it refuses the start, and a job that causes it warns in its row Afterward.",
+    ),
+    HealthCheck(
         "Memory, processors or storage run out",
         ("runs-out",),
         (Topic.GROWTH,),

@@ -36,8 +36,8 @@ def is_load_known(cluster: Cluster, place: StoragePlace | None) -> bool:
     return source_of(cluster, Input.STORAGE_SPEED, lun).is_known
 
 
-def _san_of(cluster: Cluster, place: StoragePlace) -> SanId | None:
-    """An import puts a share's LUN on the SAN, although it's another server's."""
+def san_of(cluster: Cluster, place: StoragePlace) -> SanId | None:
+    """Return the SAN of a place, if it has one. An import puts a share's LUN on the SAN, but it's another server's."""
     if is_imported(cluster) and place.volume in cluster.volumes and cluster.volumes[place.volume].share:
         return None
     lun = lun_of(cluster, place)
@@ -47,12 +47,12 @@ def _san_of(cluster: Cluster, place: StoragePlace) -> SanId | None:
 def find_neighbors(cluster: Cluster, place: StoragePlace, own_vms: Collection[VmId]) -> set[VmId]:
     """Return the other running VMs with a disk on the same SAN, pool, share or drive."""
     vms = set(place.vms_in(cluster))
-    san = _san_of(cluster, place)
+    san = san_of(cluster, place)
     if san is not None:
         volumes = [StoragePlace(volume) for volume in cluster.volumes]
         luns = [StoragePlace(lun=lun) for lun in cluster.luns]
         for other in (*volumes, *luns):
-            if _san_of(cluster, other) == san:
+            if san_of(cluster, other) == san:
                 vms.update(other.vms_in(cluster))
     elif place.local_node is not None and not place.drive:
         # The node's drives weren't read, so they count as one.

@@ -17,6 +17,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.storage import BLOCK_BYTES, DiskKind, VirtualDisk, base_disk, hot_bytes
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.margin_limits import SHARE_FILLED_A_DAY, share_filled_a_day
 from hvgui.cluster.rules.storage.pool_capacity import unallocated_bytes
 from hvgui.cluster.rules.storage.volume_space import WARNING_DAYS, StoragePlace, is_nearly_full, known_room
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -25,8 +26,6 @@ from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.portable_math import expm1
 
 FORESEEABLE_DAYS = 3 * 365
-LESS_TIME_SHARE = 0.75
-"""Space is clearly worse off if it lasts less than this share of the time that it would have lasted."""
 _DAY_SECONDS = 86_400
 _MAX_HOURS_IN_TEXT = 48
 _GROWING = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
@@ -115,8 +114,22 @@ def is_only_short_by_writing(cluster: Cluster, place: StoragePlace) -> bool:
 
 
 def is_clearly_shorter(days: float, days_before: float) -> bool:
-    """Return whether space runs out soon, and much sooner than it would have."""
-    return days <= WARNING_DAYS and days < LESS_TIME_SHARE * days_before
+    """Return whether space runs out soon, and so much sooner that a job warns of it."""
+    return SHARE_FILLED_A_DAY.is_worse(share_filled_a_day(days_before), share_filled_a_day(days))
+
+
+def growth_course(cluster: Cluster, place: StoragePlace, days: Sequence[float]) -> list[float]:
+    """Return by how many bytes a place has grown after each of these days. The faster of its two courses counts."""
+    from hvgui.cluster.rules.measurements.usage_history import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
+
+    writes = list(_writes_in(cluster, place, ()))
+    trend = None if place.volume is None else past_use_of(cluster, cluster.volumes[place.volume]).trend
+    gains = []
+    for day in days:
+        begun = (write for write in writes if write.first_day < day)
+        written_bytes = sum(write.bytes_per_day * (min(day, write.last_day) - write.first_day) for write in begun)
+        gains.append(max(written_bytes, 0.0 if trend is None else trend.gain(day)))
+    return gains
 
 
 def runway_text(days: float) -> str:

@@ -23,6 +23,12 @@ def with_usual_demand(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, load=replace(vm.load, memory=usual_demand_of(vm)), usual_demand=None)
 
 
+def with_demand_of(original: VirtualMachine, vm: VirtualMachine) -> VirtualMachine:
+    """Return a VM with the usual demand of its earlier record, in bytes, even if it has another startup memory now."""
+    ratio = original.memory.settings.startup_bytes / vm.memory.settings.startup_bytes
+    return replace(vm, load=replace(vm.load, memory=usual_demand_of(original).times(ratio)), usual_demand=None)
+
+
 def demand_to_keep(vm: VirtualMachine, new_demand: LoadCurve, *, is_played: bool) -> UsualDemand | None:
     """Return the `usual_demand` of a VM that gets another demand. One that isn't played becomes the usual one."""
     if new_demand == vm.load.memory:

@@ -48,7 +48,6 @@ from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, SIZE, GraphDialog
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.lasting import is_any_lasting
 from hvgui.requests.core.problems import UNKNOWN_CODES
 from hvgui.requests.core.request import Request, vm_name
 
@@ -71,7 +70,7 @@ class JobDialog(GraphDialog, Generic[J]):
     """If so, a refusal replaces or dims its picture. Other dialogs show what is wrong in their own."""
     offers_copy_result: ClassVar[bool] = False
     has_afterward: ClassVar[bool] = False
-    """If so, its band has the row Afterward from the start. Other dialogs get it with their first lasting request."""
+    """If so, its band has the row Afterward from the start. Other dialogs get it with its first answer."""
     sets_own_speed: ClassVar[bool] = False
     """If so, its job decides how fast the clock runs."""
 
@@ -397,7 +396,7 @@ class JobDialog(GraphDialog, Generic[J]):
                 self.refusal.offer_other_cure(offer.label if offer else "")
             checks = (detail for detail in (self._what_was_checked, self._not_checked) if detail.lines)
             brief = replace(brief, details=(*checks, *brief.details))
-        if brief.afterward or is_any_lasting(self.job.draft.requests):
+        if brief.afterward:
             self.banner.keep_room_for_afterward()
         self.banner.afterward.show_placeholder(why_no_afterward(self.job))
         self.banner.show_running(is_running=self.job.phase.is_active)

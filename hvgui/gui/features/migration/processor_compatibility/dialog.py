@@ -35,7 +35,9 @@ def dialog_of_job(job: CompatibilityJob, context: CommandContext) -> Steps:
     form = CompatibilityForm(context, job.vms[0])
     yield form
     table = FeatureTable()
-    return RequestDialog(job, form, table, partial(_draw_table, table, form), picture_stretch=1)
+    dialog = RequestDialog(job, form, table, partial(_draw_table, table, form), picture_stretch=1)
+    dialog.banner.keep_room_for_afterward()
+    return dialog
 
 
 def _draw_table(table: FeatureTable, form: CompatibilityForm) -> None:

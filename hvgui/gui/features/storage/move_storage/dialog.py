@@ -52,4 +52,6 @@ def dialog_of_job(job: MoveStorageJob, context: CommandContext) -> Steps:
     yield None
     picture = MovePicture(job)
     yield picture
-    return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)
+    dialog = RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)
+    dialog.banner.keep_room_for_afterward()
+    return dialog

@@ -9,7 +9,7 @@ from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.space_runway import stored_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
+from hvgui.requests.checks.volume_choice import VolumeOption, volume_options, with_storage_loads
 
 LOCAL_DISK = StoragePlace()
 
@@ -41,6 +41,8 @@ def place_options(
     others.sort(key=lambda place: bool(place.vms_in(cluster)))
 
     options = volume_options(cluster, needed_bytes, planned_in=planned_in)
+    if started:
+        options = with_storage_loads(cluster, options, planned_in)
     for place in others:
         options += volume_options(cluster, needed_bytes, places=(place,), local=local, planned_in=planned_in)
     return sorted(options, key=lambda option: bool(option.obstacle))

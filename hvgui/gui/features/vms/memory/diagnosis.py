@@ -63,7 +63,9 @@ class MemoryRemark(Remark, frozen=True, gc=False):
 
 def describe_shortage(shortage: MemoryShortage) -> MemoryRemark:
     """Return the remark on a VM whose own limit is below its peak demand."""
-    remark = MemoryRemark(SHORTAGE_RATING, shortage.headline, DEMAND_ABOVE_LIMIT, (shortage.headline,), starves=True)
+    remark = MemoryRemark(
+        SHORTAGE_RATING, shortage.headline, DEMAND_ABOVE_LIMIT, lines=(shortage.headline,), starves=True
+    )
     return remark.followed_by(shortage.reason)
 
 

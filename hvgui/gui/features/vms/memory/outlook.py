@@ -210,6 +210,7 @@ class MemoryOutlook:
             min_seconds=_AHEAD_SECONDS + _SPARE_SECONDS,
             seconds_after=_AHEAD_SECONDS,
             assesses=self._may_use_up_reserve(),
+            has_measured_demands=self.is_measured,
         )
 
     def _metrics(self, vms: list[VirtualMachine]) -> tuple[Metric, ...]:

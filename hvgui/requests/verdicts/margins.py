@@ -1,0 +1,258 @@
+"""The margins of a cluster: how it stands on each standing question, for each object that the question has.
+
+They depend on the cluster alone, and know nothing of requests. Jobs and Health both read them. Each is only calculated
+once it's asked for.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Hashable, Iterable, Mapping
+from functools import cached_property
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results import margin_limits as limits
+from hvgui.cluster.results.afterward import StandingQuestion
+from hvgui.cluster.results.verdict import OF_LOAD, Failure, FailureVerdict, ReasonCode, VerdictValue
+from hvgui.cluster.rules.peak_loads import PeakLoad, processor_load, storage_loads
+from hvgui.cluster.rules.storage.space_runway import SpaceRunway, space_runway
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.values.ids import NodeId, SanId, VmId
+from hvgui.requests.checks.memory_files import first_without_room
+from hvgui.requests.checks.shared_memory import PeakMemory, peak_memory
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult
+from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures
+
+MAX_VMS_COUNTED = 500
+"""Up to so many VMs in a cluster, each is placed to count those that stay down. In a larger one, totals tell."""
+_STOP_EVERYTHING = (ReasonCode.NO_NODE_UP, ReasonCode.QUORUM_LOST, ReasonCode.VOLUMES_OFFLINE)
+_SCALES = {
+    StandingQuestion.FAILOVER: limits.VMS_DOWN,
+    StandingQuestion.SITE: limits.VMS_DOWN,
+    StandingQuestion.MEMORY: limits.SHARE_LACKING,
+    StandingQuestion.STORAGE: limits.STORAGE_LOAD,
+    StandingQuestion.SPACE: limits.SHARE_FILLED_A_DAY,
+    StandingQuestion.START: limits.CANNOT_START,
+}
+OF_FAILURES = (StandingQuestion.FAILOVER, StandingQuestion.SITE)
+
+Figures = Mapping[Hashable, float]
+"""The figures of one question, which rise as things get worse. Their keys are its subjects: a failure, a guest (for
+memory and for starts), a node, a SAN or a place."""
+
+
+class FailureMargin(NamedTuple):
+    """What the failure of one node or one site leaves down."""
+
+    verdict: FailureVerdict
+    """It has no price. `Margins.with_price` adds that."""
+    loss: LossResult
+    figure: float = 0.0
+    """The number of VMs that stay down, `OVERLOADED_AFTER_FAILURE` or `EVERYTHING_STOPS`. 0 if that isn't known."""
+    vms: tuple[VmId, ...] = ()
+    """Those VMs. Where totals have told their number, there are fewer names."""
+
+    @property
+    def is_known(self) -> bool:
+        """Whether the figure rests on no guess."""
+        return self.verdict.value is not VerdictValue.UNKNOWN
+
+
+class Margins:
+    """The margins of one state of a cluster, which must not change meanwhile."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self._failures: dict[StandingQuestion, dict[Hashable, FailureMargin]] = {}
+        self._prices: dict[Failure, FailureVerdict] = {}
+        self._memory: dict[NodeId, PeakMemory | None] = {}
+        self._processors: dict[NodeId, PeakLoad] = {}
+        self._space: dict[StoragePlace, SpaceRunway | None] = {}
+
+    def scale(self, question: StandingQuestion) -> limits.Scale:
+        """Return the limit and the rungs of a question."""
+        if question is StandingQuestion.PROCESSORS:
+            return limits.processor_scale(self.cluster.load_watch.processors_limit)
+        return _SCALES[question]
+
+    def beyond(self, question: StandingQuestion) -> Figures:
+        """Return the figures that are known to be beyond their limit."""
+        figures: Figures
+        if question in (StandingQuestion.PROCESSORS, StandingQuestion.STORAGE):
+            return {subject: load.peak for subject, load in self.loads(question).items() if load.is_beyond}
+        if question is StandingQuestion.START:
+            return dict.fromkeys(self.unstartable, 1.0)
+        if question is StandingQuestion.MEMORY:
+            figures = self._lacks_on(node.id for node in self.cluster.up_nodes)
+        elif question is StandingQuestion.SPACE:
+            figures = self.figures(question, self.places)
+        else:
+            figures = self.figures(question, ())
+        scale = self.scale(question)
+        return {subject: figure for subject, figure in figures.items() if scale.is_beyond(figure)}
+
+    def figures(self, question: StandingQuestion, subjects: Iterable[Hashable]) -> Figures:
+        """Return the figures of those subjects that the cluster has, and maybe more. What isn't known counts as 0."""
+        subjects = set(subjects)
+        if question in OF_FAILURES:
+            return {subject: margin.figure for subject, margin in self.failures(question).items()}
+        if question is StandingQuestion.MEMORY:
+            return self._lacks_on({vm.owner for vm in self.cluster.vms.values() if vm.id in subjects})
+        if question is StandingQuestion.SPACE:
+            return {place: self._share_filled_a_day(place) for place in self.places if place in subjects}
+        if question is StandingQuestion.START:
+            return {vm.id: float(vm.id in self.unstartable) for vm in self.stopped_vms}
+        return {subject: load.peak for subject, load in self.loads(question).items() if subject in subjects}
+
+    # How many VMs stay down if a node or a site fails?
+
+    def failures(self, question: StandingQuestion) -> Mapping[Hashable, FailureMargin]:
+        """Return the margin of each node that is up by its ID, or that of each site by its kind and its name."""
+        if question not in self._failures:
+            self._failures[question] = self._judge(self._list_failures(question))
+        return self._failures[question]
+
+    def with_price(self, margin: FailureMargin) -> FailureVerdict:
+        """Return the whole verdict on a failure, as the overview has it."""
+        failure = margin.verdict.failure
+        if failure not in self._prices:
+            self._prices[failure] = self._verdicts_with_prices.of(failure, margin.loss)
+        return self._prices[failure]
+
+    @cached_property
+    def _verdicts(self) -> FailureVerdicts:
+        return FailureVerdicts(self.cluster, with_prices=False)
+
+    @cached_property
+    def _verdicts_with_prices(self) -> FailureVerdicts:
+        verdicts = FailureVerdicts(self.cluster, spare=self._verdicts.spare)
+        verdicts.peak = self._verdicts.peak
+        return verdicts
+
+    def _list_failures(self, question: StandingQuestion) -> dict[Hashable, Failure]:
+        cluster = self.cluster
+        if cluster.is_standalone:
+            return {}
+        up = [node.id for node in cluster.up_nodes]
+        if question is StandingQuestion.FAILOVER:
+            return {node: Failure((node,)) for node in up}
+        # Giving the only site a name doesn't add a risk.
+        partial_losses = (failure for failure in place_failures(cluster) if len(failure.nodes) < len(up))
+        return {(failure.place_kind, failure.place): failure for failure in partial_losses}
+
+    def _judge(self, failures: Mapping[Hashable, Failure]) -> dict[Hashable, FailureMargin]:
+        margins = {}
+        effort_left = MAX_PLACED
+        for subject, failure in failures.items():
+            loss = self._verdicts.loss_of(failure, effort_left)
+            effort_left -= loss.effort
+            margins[subject] = self._with_figure(FailureMargin(self._verdicts.of(failure, loss), loss))
+        return margins
+
+    def _with_figure(self, margin: FailureMargin) -> FailureMargin:
+        verdict = margin.verdict
+        if verdict.value is not VerdictValue.NO:
+            return margin
+        cause = verdict.reasons[0]
+        if cause.code in _STOP_EVERYTHING:
+            return margin._replace(figure=limits.EVERYTHING_STOPS)
+        if cause.code in OF_LOAD:
+            return margin._replace(figure=limits.OVERLOADED_AFTER_FAILURE)
+        down = {*verdict.offline, *cause.vms}
+        count = 0
+        # A no from totals, or from the first reason that was found, doesn't name all VMs.
+        if margin.loss.reason == cause and not margin.loss.offline:
+            failure = verdict.failure
+            if len(self.cluster.vms) <= MAX_VMS_COUNTED:
+                details = self._verdicts.spare.in_detail(failure.nodes, failure.sans, witness=failure.witness)
+                down.update(details.offline)
+            else:
+                count = len(down) + self._count_by_totals(failure)
+        return margin._replace(figure=float(max(1, count, len(down))), vms=tuple(sorted(down)))
+
+    def _count_by_totals(self, failure: Failure) -> int:
+        """Return about how many VMs find no memory, if all had the average size."""
+        spare = self._verdicts.spare
+        vms = [vm for node in failure.nodes for vm in spare.failing_over_from(node)]
+        needed_bytes = sum(vm.memory.settings.startup_bytes for vm in vms)
+        others = [row for row, host in enumerate(spare.hosts) if host not in failure.nodes]
+        lacking_bytes = needed_bytes - float(spare.room[others, 0].sum())
+        return math.ceil(len(vms) * min(1.0, lacking_bytes / needed_bytes)) if vms and lacking_bytes > 0 else 0
+
+    # What do the guests lack at the peak of a usual week?
+
+    def memory(self, node: NodeId) -> PeakMemory | None:
+        """Return how a node's guests fare. None: its free memory isn't known.
+
+        While a demand is played, the worse of that and the usual one counts.
+        """
+        if node not in self._memory:
+            peak = peak_memory(self.cluster, node)
+            if peak is not None and any(vm.usual_demand for vm in self.cluster.dynamic_vms_on(node)):
+                played = peak_memory(self.cluster, node, is_played=True)
+                if played is not None and played.missing_bytes > peak.missing_bytes:
+                    peak = played
+            self._memory[node] = peak
+        return self._memory[node]
+
+    def _lacks_on(self, nodes: Iterable[NodeId]) -> Figures:
+        peaks = filter(None, map(self.memory, nodes))
+        return {vm: lack.share for peak in peaks for vm, lack in peak.lacks.items()}
+
+    def loads(self, question: StandingQuestion) -> Mapping[Hashable, PeakLoad]:
+        """Return the load of each node's processors, or that of each SAN."""
+        if question is StandingQuestion.PROCESSORS:
+            return {node.id: self.processors(node.id) for node in self.cluster.up_nodes}
+        return dict(self.storage.items())
+
+    def processors(self, node: NodeId) -> PeakLoad:
+        """Return the load on a node's processors."""
+        if node not in self._processors:
+            self._processors[node] = processor_load(self.cluster, node)
+        return self._processors[node]
+
+    @cached_property
+    def storage(self) -> Mapping[SanId, PeakLoad]:
+        """The load on each SAN or pool that is up."""
+        return storage_loads(self.cluster, self.cluster.vms.values())
+
+    # How long does the space last, and can the stopped VMs start?
+
+    @cached_property
+    def places(self) -> list[StoragePlace]:
+        """The volumes, the dedicated LUNs in use, and the nodes' drives."""
+        cluster = self.cluster
+        volumes = map(StoragePlace, cluster.volumes)
+        luns = (StoragePlace(lun=lun) for lun in cluster.luns if cluster.vms_on_lun(lun))
+        return [*volumes, *luns, *map(StoragePlace.on_drive, cluster.node_drives.values())]
+
+    def space(self, place: StoragePlace) -> SpaceRunway | None:
+        """Return how long a place lasts. None: its free space isn't known."""
+        if place not in self._space:
+            self._space[place] = space_runway(self.cluster, place)
+        return self._space[place]
+
+    def _share_filled_a_day(self, place: StoragePlace) -> float:
+        runway = self.space(place)
+        return 0.0 if runway is None else limits.share_filled_a_day(runway.days)
+
+    @cached_property
+    def stopped_vms(self) -> list[VirtualMachine]:
+        """The VMs that somebody may want to start."""
+        return [vm for vm in self.cluster.vms.values() if not vm.assigned_bytes and vm.can_run and vm.task is None]
+
+    @cached_property
+    def unstartable(self) -> frozenset[VmId]:
+        """The stopped VMs whose start would be refused for lack of space."""
+        return frozenset(vm.id for vm in self.stopped_vms if first_without_room(self.cluster, (vm,)))
+
+    @property
+    def unstartable_by_place(self) -> dict[StoragePlace, list[VmId]]:
+        """The same by the places of their memory files."""
+        by_place: dict[StoragePlace, list[VmId]] = {}
+        for vm in sorted(self.unstartable):
+            place = memory_file_place(self.cluster, self.cluster.vms[vm]) or StoragePlace()
+            by_place.setdefault(place, []).append(vm)
+        return by_place

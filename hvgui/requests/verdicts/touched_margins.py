@@ -1,0 +1,76 @@
+"""Which answers the row Afterward shows although they don't warn: those on what a job adds load or files to.
+
+A gap here costs a check mark, and never a warning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, file_bytes_at_boot
+from hvgui.cluster.results.afterward import StandingQuestion
+from hvgui.cluster.rules.peak_loads import SanFinder
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, places_of
+from hvgui.cluster.values.ids import SanId
+
+_Change = tuple[VirtualMachine | None, VirtualMachine]
+"""A VM before a job and after it. None: the job has created it."""
+
+
+def find_touched(before: Cluster, after: Cluster) -> dict[StandingQuestion, Collection[Hashable]]:
+    """Return the nodes, SANs and places of each question. For failover, any node stands for the whole cluster."""
+    earlier = before.vms.get
+    changes = [(earlier(vm.id), vm) for vm in after.vms.values() if vm is not earlier(vm.id)]
+    running = [(old if old and old.assigned_bytes else None, new) for old, new in changes if new.assigned_bytes]
+    memory = {new.owner for old, new in running if old is None or _memory_claim(old) != _memory_claim(new)}
+    processors = {new.owner for old, new in running if old is None or _processor_claim(old) != _processor_claim(new)}
+    failover = {new.owner for old, new in running if old is None or _failover_claim(old) != _failover_claim(new)}
+    return {
+        StandingQuestion.FAILOVER: failover,
+        StandingQuestion.MEMORY: memory,
+        StandingQuestion.PROCESSORS: processors,
+        StandingQuestion.STORAGE: set(_list_sans(before, after, running)),
+        StandingQuestion.SPACE: list(dict.fromkeys(filter(None, _list_places(after, changes)))),
+    }
+
+
+def _memory_claim(vm: VirtualMachine) -> object:
+    return vm.owner, vm.memory.settings, vm.load.memory
+
+
+def _processor_claim(vm: VirtualMachine) -> object:
+    return vm.owner, vm.vcpus, vm.load.cpu, vm.scheduling.limit_percent
+
+
+def _failover_claim(vm: VirtualMachine) -> object:
+    binding_places = {StoragePlace.chosen_for(disk) for disk in vm.disks if disk.volume is None}
+    return vm.owner, vm.memory.settings, vm.vcpus, vm.highly_available, binding_places
+
+
+def _space_claim(disk: VirtualDisk) -> object:
+    """A disk that stays where it is has another parent if its base image was copied there."""
+    return disk.key, disk.kind, disk.size_bytes, disk.parent
+
+
+def _list_sans(before: Cluster, after: Cluster, running: Sequence[_Change]) -> Iterator[SanId]:
+    """Yield the SANs that get more of a guest's operations."""
+    earlier_sans = SanFinder(before)
+    sans = SanFinder(after)
+    for old, new in running:
+        has_same_load = old is not None and old.load.disk_iops == new.load.disk_iops
+        earlier_shares = dict(earlier_sans.shares_of(old)) if old is not None and has_same_load else {}
+        yield from (san for san, share in sans.shares_of(new) if share > earlier_shares.get(san, 0.0))
+
+
+def _list_places(cluster: Cluster, changes: Sequence[_Change]) -> Iterator[StoragePlace | None]:
+    """Yield where files are added or enlarged, and where a guest begins to write."""
+    for old, new in changes:
+        if old is None or (new.assigned_bytes and not old.assigned_bytes):
+            yield from places_of(cluster, new.disks)
+            continue
+        known = set(map(_space_claim, old.disks))
+        yield from places_of(cluster, (disk for disk in new.disks if _space_claim(disk) not in known))
+        if new.assigned_bytes and file_bytes_at_boot(cluster.profile, new) > file_bytes_at_boot(cluster.profile, old):
+            yield memory_file_place(cluster, new)
