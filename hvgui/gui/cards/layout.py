@@ -566,6 +566,7 @@ class _Placer:
             tighter_rows = tighter.rows((), outlines)
             if tighter.has_room_for_names(tighter_rows, room.height()):
                 packer, rows = tighter, tighter_rows
+        rows = packer.spread_out(rows, well.height())
         is_crowded = not packer.has_room_for_names(rows, room.height())
         if is_crowded and packer.has_room_for_names(rows, well.height()):
             room = well  # The names matter more: the bar shows the free memory, and its text moves into the head.

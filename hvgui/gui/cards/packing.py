@@ -1,7 +1,7 @@
 """Packs the tiles of a card so that they keep their places, and paints miniatures of a cluster with them.
 
 A large card has rows of tiles whose areas are proportional to their memory, except that each row is at least one line
-high and each tile as wide as its name, as long as that makes no tile larger than that of a larger VM.
+high and each tile as wide as its name. Only a tile that needs it for its name is larger than that of a larger VM.
 A small card has a grid of equal squares. Both remember their order, and start the next packing from it.
 """
 
@@ -77,6 +77,20 @@ class RowPacker:
                 break
         return rows
 
+    def spread_out(self, rows: Rows, height: float) -> Rows:
+        """Return the rows, with those halved whose names don't fit, as long as the height has room for another."""
+        while self.has_room_for_names((*rows, ()), height):
+            fullest = max(rows, key=self._names_width, default=())
+            if len(fullest) < 2 or self._names_width(fullest) <= self._width:
+                break
+            index = rows.index(fullest)
+            middle = len(fullest) // 2
+            rows = (*rows[:index], fullest[:middle], fullest[middle:], *rows[index + 1 :])
+        return rows
+
+    def _names_width(self, row: Sequence[int]) -> float:
+        return sum(self._own_names.get(vm, 0.0) for vm in row)
+
     def has_room_for_names(self, rows: Rows, height: float) -> bool:
         """Return whether each of the rows can be high enough for a name."""
         return len(rows) * (self._row_height - _TIGHTER) <= height
@@ -116,9 +130,12 @@ class RowPacker:
             share = (well.height() - min_height * len(rows)) / max(1e-9, sum(heights) - min_height * len(rows))
             heights = [min_height + share * (height - min_height) for height in heights]
         wanted_areas: dict[int, float] = {}
+        name_areas: dict[int, float] = {}
         for row, height in zip(rows, heights, strict=True):
-            wanted_areas.update((vm, width * height) for vm, width in zip(row, self._widths(row), strict=True))
-        areas = self._in_order_of_size(wanted_areas)
+            for vm, width in zip(row, self._widths(row), strict=True):
+                wanted_areas[vm] = width * height
+                name_areas[vm] = min(width, self._own_names.get(vm, 0.0)) * height
+        areas = self._in_order_of_size(wanted_areas, name_areas)
         places = {}
         top = well.top()
         for row, height in zip(rows, heights, strict=True):
@@ -130,8 +147,8 @@ class RowPacker:
             top += height
         return places
 
-    def _in_order_of_size(self, wanted_areas: Mapping[int, float]) -> dict[int, float]:
-        """Return the areas, with each cut down to the smallest that a clearly larger VM has."""
+    def _in_order_of_size(self, wanted_areas: Mapping[int, float], name_areas: Mapping[int, float]) -> dict[int, float]:
+        """Return the areas, each cut down to the smallest of a clearly larger VM, but not below that of its name."""
         largest_first = sorted(wanted_areas, key=self._areas.__getitem__, reverse=True)
         areas: dict[int, float] = {}
         max_area = math.inf
@@ -140,7 +157,7 @@ class RowPacker:
             while self._areas[largest_first[larger_count]] > _CLEARLY_LARGER * self._areas[vm]:
                 max_area = min(max_area, areas[largest_first[larger_count]])
                 larger_count += 1
-            areas[vm] = min(wanted_areas[vm], max_area)
+            areas[vm] = max(name_areas[vm], min(wanted_areas[vm], max_area))
         return areas
 
     def _widths(self, row: Sequence[int]) -> list[float]:
