@@ -7,6 +7,7 @@ from bisect import bisect_left
 from collections.abc import Iterator
 from functools import lru_cache
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
@@ -213,11 +214,7 @@ class Inventory:
         return Branches(children)
 
     def _has_group(self, kind: Kind) -> bool:
-        cluster = self._cluster_view.cluster
-        if cluster.is_standalone:
-            return kind not in ROWS_OF_CLUSTER
-        # As in Failover Cluster Manager, the group exists only after the feature was enabled.
-        return kind is not Kind.VOLUMES or cluster.has_shared_volumes
+        return is_group_shown(self._cluster_view.cluster, kind)
 
     def _ordered(self) -> list[VmId]:
         if self._order is None:
@@ -371,3 +368,11 @@ class Inventory:
 
     def _name_matches(self, name: str) -> bool:
         return self._wanted.fits_name(name)
+
+
+def is_group_shown(cluster: Cluster, kind: Kind) -> bool:
+    """Return whether the tree of a cluster or host has this group."""
+    if cluster.is_standalone:
+        return kind not in ROWS_OF_CLUSTER
+    # As in Failover Cluster Manager, the group exists only after the feature was enabled.
+    return kind is not Kind.VOLUMES or cluster.has_shared_volumes

@@ -14,10 +14,11 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.runbook.change_summary import changing_cmdlets
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.menus.absent_features import ABSENT_FEATURES, GUIDE_TOPIC
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_palette import entries
 from hvgui.gui.shell.menus.microsoft_words import CMDLETS, LABELS, cmdlets_of
-from hvgui.gui.shell.menus.palette_model import Entry, PaletteModel
+from hvgui.gui.shell.menus.palette_model import Entry, GuideLink, PaletteModel
 from hvgui.requests.core.cmdlet_modules import qualified_name
 from hvgui.shipped import shipped_folder
 from tests.harness.runbooks.copied_cases import copies_of_all_cases
@@ -98,6 +99,12 @@ def test_first_row_is_what_an_administrator_means(model: PaletteModel) -> None:
         "set-vmmem": "vm.memory",
         "Set-VM": "vm.settings",
         "Hyper-V\\Import-VM -Copy -GenerateNewId": "file.import-vm",
+        "Use Dynamic Memory": "vm.memory",
+        "Install an operating system from an image file": "new-vm.create",
+        "Use an existing virtual hard disk": "vm.add-disk",
+        "Add-VMDvdDrive": "vm.settings#dvd",
+        "Enable-ClusterS2D": "file.create-lab",
+        "Test-VHD": "disk-file.edit",
         # Titles that were replaced
         "Make highly available": "vm.configure-role",
         "Turn on exclusive access": "volume.maintenance-on",
@@ -112,3 +119,26 @@ def test_first_row_is_what_an_administrator_means(model: PaletteModel) -> None:
 def test_cmdlet_with_a_name_finds_no_command_for_the_selection(model: PaletteModel) -> None:
     assert "vm.shut-down" in _found(model, "Stop-VM")
     assert "vm.shut-down" not in _found(model, "Stop-VM -Name SQL01", rows=20)
+
+
+def _first_title(model: PaletteModel, typed: str) -> str:
+    model.search(typed)
+    row = model.entry(0)
+    return "" if row is None else row.title
+
+
+def test_cmdlet_that_only_lists_leads_to_its_group(model: PaletteModel) -> None:
+    assert _first_title(model, "Get-VM") == "Go to Virtual machines (Get-VM)"
+    assert _first_title(model, "get-clustersharedvolume").startswith("Go to Cluster Shared Volumes")
+    assert _first_title(model, "View all events").startswith("Go to Cluster Events")
+
+
+@pytest.mark.thorough
+def test_first_row_says_what_hvgui_does_not_do(model: PaletteModel) -> None:
+    for feature in ABSENT_FEATURES:
+        for typed in (*feature.labels, *feature.cmdlets.split()):
+            assert _first_title(model, typed) == feature.title, typed
+    model.search("replica")
+    rows = map(model.entry, range(model.rowCount()))
+    assert sum(isinstance(row, GuideLink) and row.topic == GUIDE_TOPIC and "Hyper-V" in row.title for row in rows) == 1
+    assert _found(model, "failover", rows=1), "A word of a command finds that first."

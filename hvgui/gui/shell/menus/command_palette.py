@@ -22,7 +22,7 @@ from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
-from hvgui.gui.shell.menus.palette_model import Entry, GuideLink, ObjectEntry, PaletteModel, Row
+from hvgui.gui.shell.menus.palette_model import MIGRATION_KINDS, Entry, GuideLink, ObjectEntry, PaletteModel, Row
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
@@ -64,6 +64,7 @@ class CommandPalette(QFrame):
         else:
             self._model = PaletteModel(entries(registry), context.cluster_view, self)
         self._model.guide = None if only else GuideSearch()
+        self._model.why_unavailable = self._why_unavailable
         self._question = tr(only[0].title) if len(only) == 1 else tr("Find a command")
         self._line = with_name(QLineEdit(self), "palette line", tr("Command"))
         self._list = with_name(QListView(self, uniformItemSizes=True, spacing=1), "palette list", tr("Commands"))
@@ -145,7 +146,14 @@ class CommandPalette(QFrame):
             offered = entry.command.as_offered(self._registry.context)
             choice_explanation = entry.choice.explanation if entry.choice is not None else ""
             text = entry.reason or choice_explanation or tr(offered.explanation)
+        elif isinstance(entry, GuideLink):
+            text = entry.explanation
         self._about.setText(text)
+
+    def _why_unavailable(self, entry: Entry, ref: Ref) -> str:
+        context = self._registry.context
+        why_no_page = "" if entry.page is None else entry.page.why_missing(context.cluster)
+        return why_no_page or availability_of(entry.command, context.about((ref,))).reason
 
     def _show_message(self, text: str) -> None:
         self._message.setText(text)
@@ -167,7 +175,9 @@ class CommandPalette(QFrame):
         entry = self._model.entry(self._list.currentIndex().row())
         if entry is None or entry.reason:
             return
-        if isinstance(entry, Entry) and entry.lacks_object:
+        if isinstance(entry, Entry) and entry.target is not None:
+            self._run_on(entry, entry.target)
+        elif isinstance(entry, Entry) and entry.lacks_object:
             self._ask_for(entry)
         elif isinstance(entry, ObjectEntry) and self._model.asks_for is not None:
             self._run_on(self._model.asks_for, entry.ref)
@@ -200,6 +210,9 @@ class CommandPalette(QFrame):
             registry.context.window.reveal(entry.ref)
         elif isinstance(entry, GuideLink):
             registry.context.window.read_guide(entry.topic, entry.words)
+        elif entry.destination is not None and not registry.context.is_standalone:
+            kind = MIGRATION_KINDS[entry.key]
+            registry.context.window.ask_migration(registry.context.vms(), kind, entry.destination.node)
         elif entry.choice is not None and entry.command.id in _OPENS_A_LAB and registry.context.has_lab:
             self._ask(entry.choice)
         elif entry.choice is not None:

@@ -23,8 +23,13 @@ LABELS: dict[str, tuple[str, ...]] = {
         "Copy the virtual machine (create a new unique ID)",
     ),
     "disk-file.edit": ("Edit Virtual Hard Disk Wizard", "Merge disk"),
-    "disk-file.new": ("New > Hard Disk", "New Virtual Hard Disk Wizard"),
-    "new-vm.create": ("New > Virtual Machine", "Quick Create", "New Virtual Machine Wizard"),
+    "disk-file.new": ("New > Hard Disk", "Differencing", "New Virtual Hard Disk Wizard"),
+    "new-vm.create": (
+        *("New > Virtual Machine", "Quick Create", "New Virtual Machine Wizard"),
+        "Install an operating system from an image file",
+        "Install an operating system from a bootable image file",
+        "Install an operating system later",
+    ),
     # Virtual machines
     "vm.live-migrate-ask": (
         "Move > Live Migration > Best Possible Node",
@@ -42,6 +47,7 @@ LABELS: dict[str, tuple[str, ...]] = {
         "Move > Virtual Machine Storage",
         "Move the virtual machine's storage",
         "Move all of the virtual machine's data to a single location",
+        "Move the virtual machine's data by selecting where to move the items",
     ),
     "vm.configure-role": ("High Availability Wizard", "Configure a Service or Application"),
     "vm.start": ("Start Role", "Start virtual machines"),
@@ -51,12 +57,15 @@ LABELS: dict[str, tuple[str, ...]] = {
     "vm.show-snapshots": ("Apply", "Apply Checkpoint", "Apply Snapshot", "Rename Checkpoint", "Rename Snapshot"),
     "vm.export": ("Export Virtual Machine",),
     "vm.update-version": ("Upgrade Configuration Version",),
-    "vm.add-disk": ("Add Hardware > Hard Drive", "Add Hard Drive", "Shared Drive", "Physical hard disk"),
+    "vm.add-disk": (
+        *("Add Hardware > Hard Drive", "Add Hard Drive", "Shared Drive", "Physical hard disk"),
+        *("Use an existing virtual hard disk", "Differencing", "Fixed size", "Dynamically expanding"),
+    ),
     "vm.expand-disk": ("Expand Virtual Hard Disk",),
     "disk.remove": ("Remove Hard Drive", "Remove Virtual Hard Disk"),
     "vm.memory": (
         *("Enable Dynamic Memory", "Startup RAM", "Startup memory", "Minimum RAM", "Maximum RAM"),
-        *("Memory buffer", "Memory weight"),
+        *("Memory buffer", "Memory weight", "Use Dynamic Memory for this virtual machine"),
     ),
     "vm.settings#processor": (
         *("Number of virtual processors", "Compatibility", "Resource control", "Relative weight"),
@@ -82,7 +91,7 @@ LABELS: dict[str, tuple[str, ...]] = {
     # The cluster and its nodes
     "cluster.validate": ("Validate Cluster", "Validate Configuration", "Validate a Configuration"),
     "cluster.report": ("View Validation Report",),
-    "cluster.add-node": ("Add Node Wizard",),
+    "cluster.add-node": ("Add Node Wizard", "Domain join"),
     "cluster.settings": ("Cluster Properties",),
     "cluster.settings#quorum": (
         *("Configure Cluster Quorum Wizard", "Select the quorum witness", "Configure a disk witness"),
@@ -130,11 +139,11 @@ LABELS: dict[str, tuple[str, ...]] = {
 """Labels that differ from hvgui's own titles. Those in a submenu have their path."""
 
 CMDLETS: dict[str, str] = {
-    "file.create-lab": "New-Cluster Enable-ClusterStorageSpacesDirect",
+    "file.create-lab": "New-Cluster Enable-ClusterStorageSpacesDirect Enable-ClusterS2D",
     "file.import-vm": "Import-VM Compare-VM Remove-VMFibreChannelHba",
-    "disk-file.edit": "Convert-VHD Merge-VHD Optimize-VHD Set-VHD",
+    "disk-file.edit": "Convert-VHD Merge-VHD Optimize-VHD Set-VHD Get-VHD Test-VHD",
     "disk-file.new": "New-VHD",
-    "new-vm.create": "New-VM Add-VMDvdDrive Enable-VMTPM Set-VMKeyProtector",
+    "new-vm.create": "New-VM Enable-VMTPM Set-VMKeyProtector",
     # Virtual machines
     "vm.live-migrate-ask": "Move-ClusterVirtualMachineRole Move-VM",
     "vm.quick-migrate": "Move-ClusterVirtualMachineRole Move-ClusterGroup",
@@ -170,7 +179,7 @@ CMDLETS: dict[str, str] = {
     "vm.settings": "Set-VM Update-ClusterVirtualMachineConfiguration",
     "vm.settings#processor": "Set-VMProcessor",
     "vm.settings#disks": "Add-VMScsiController Remove-VMScsiController",
-    "vm.settings#dvd": "Set-VMDvdDrive",
+    "vm.settings#dvd": "Set-VMDvdDrive Add-VMDvdDrive",
     "vm.settings#adapters": """
         Add-VMNetworkAdapter Remove-VMNetworkAdapter Set-VMNetworkAdapter Set-VMNetworkAdapterVlan
         Connect-VMNetworkAdapter Disconnect-VMNetworkAdapter

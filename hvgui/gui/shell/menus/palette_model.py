@@ -7,7 +7,7 @@ one kind of entry before or after the others that match equally well.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import islice
@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QAbstractListModel, QModelIndex, QObject, QPersistentModelIndex, Qt
 from PySide6.QtGui import QColor, QIcon
 
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.network.switches import every_switch
@@ -27,10 +28,12 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.fact_search import fact_found_by
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, exists, node_ref, place_ref, san_ref, switch_ref, vm_ref
+from hvgui.gui.model.tree import is_group_shown
 from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.help.spelling import Vocabulary
+from hvgui.gui.shell.menus.absent_features import ABSENT_FEATURES, GUIDE_TOPIC
 from hvgui.gui.shell.menus.keywords import KEYWORDS
 from hvgui.gui.shell.menus.microsoft_words import cmdlets_of, labels_of
 from hvgui.gui.shell.menus.text_matching import (
@@ -41,6 +44,7 @@ from hvgui.gui.shell.menus.text_matching import (
     matching_synonym,
     score,
 )
+from hvgui.gui.shell.menus.typed_orders import readings_of, split_destination
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -54,24 +58,45 @@ Index = QModelIndex | QPersistentModelIndex
 _MIN_LETTERS = 2
 _GROUP_NAMES = {
     Kind.SERVICES: ("Virtual machines", "Roles", "Services and applications"),
+    Kind.NODES: ("Nodes",),
+    Kind.VOLUMES: ("Cluster Shared Volumes",),
+    Kind.NETWORKS: ("Networks",),
+    Kind.SWITCHES: ("Virtual switches",),
     Kind.EVENTS: (
-        *("Cluster Events", "Show Critical Events", "Recent Cluster Events", "What happened"),
+        *("Cluster Events", "Show Critical Events", "Recent Cluster Events", "View all events", "What happened"),
         *("outage", "outages", "incident", "incidents", "downtime"),
     ),
 }
 """The name in the tree, and then those of Failover Cluster Manager and other words for it."""
+_GROUP_CMDLETS = {
+    Kind.SERVICES: ("Get-VM", "Get-ClusterGroup"),
+    Kind.NODES: ("Get-ClusterNode", "Get-VMHost"),
+    Kind.VOLUMES: ("Get-ClusterSharedVolume",),
+    Kind.NETWORKS: ("Get-ClusterNetwork",),
+    Kind.SWITCHES: ("Get-VMSwitch",),
+    Kind.EVENTS: ("Get-ClusterLog", "Get-WinEvent"),
+}
+"""The cmdlets that list what a group shows."""
+MIGRATION_KINDS = {
+    "vm.live-migrate-ask": TaskKind.LIVE_MIGRATION,
+    "vm.quick-migrate": TaskKind.QUICK_MIGRATION,
+    "vm.move": TaskKind.MOVE,
+}
+"""The commands that can be typed with the node to go to."""
 _IS_EXACT = re.compile(r"\d\.\d|\w:\S|^vlan ?\d", re.IGNORECASE)
 _MENU_DECORATION = re.compile(r"^\s*More Actions\s*>\s*|(?:\.\.\.|…)$", re.IGNORECASE)
 """A command may be typed as a menu shows it, also one of Failover Cluster Manager."""
 MAX_FOUND = 20
 _MAX_LISTED = 200
 _MAX_PAGES = 4
+_MAX_ORDERS = 8
 _MIN_GUIDE_LETTERS = 3
+_RANK_OF_ORDER = 2.75
 _RANK_OF_CORRECTED = 3.25
 _RANK_OF_HEADING = 3.75
 _RANK_OF_MENTION = 5.0
-"""Where these stand among the values of `MatchKind`: matches after a typo was corrected, pages of the guide with the
-words in a heading, and other pages."""
+"""Where these stand among the values of `MatchKind`: commands with their object, matches after a typo was corrected,
+pages of the guide with the words in a heading, and other pages."""
 
 
 @dataclass(frozen=True)
@@ -92,6 +117,10 @@ class Entry:
     page: CommandPage | None = None
     is_missing: bool = False
     """Whether the lab's release or kind of storage doesn't have it."""
+    target: Ref | None = None
+    """The object that was typed with the command, and takes the place of the selection."""
+    destination: Ref | None = None
+    """The node that was typed with a migration."""
 
     @property
     def key(self) -> str:
@@ -132,6 +161,7 @@ class GuideLink:
     drawing: Drawing = ("help", Ink.ACCENT)
     reason: str = ""
     shortcut: str = ""
+    explanation: str = ""
 
 
 Row = Entry | ObjectEntry | GuideLink
@@ -145,6 +175,8 @@ class PaletteModel(QAbstractListModel):
         super().__init__(parent)
         self.guide: GuideSearch | None = None
         """Set if the guide is searched too."""
+        self.why_unavailable: Callable[[Entry, Ref], str] | None = None
+        """Set if commands can be typed with their object. Returns why the object doesn't allow one."""
         self._view = view
         self._finder = ObjectFinder(view.cluster, view.folders) if view is not None else None
         self._all: tuple[Entry, ...] = ()
@@ -180,12 +212,67 @@ class PaletteModel(QAbstractListModel):
         self._show([row for _, row in sorted((*matches, *pages), key=itemgetter(0))])
 
     def _matches(self, wanted: str) -> list[Ranked]:
-        return [
+        matches = [
             *self._objects(wanted),
             *self._vms_by_facts(wanted),
             *self._groups(wanted),
+            *_absent_features(wanted),
             *filter(None, (_matched(wanted, entry) for entry in self._all)),
         ]
+        # In `add node`, the last word isn't the beginning of NODE1.
+        is_understood = any(rank[0] < _RANK_OF_ORDER for rank, _ in matches)
+        return [*matches, *self._orders(wanted, completes_names=not is_understood)]
+
+    def _orders(self, wanted: str, *, completes_names: bool) -> list[Ranked]:
+        """Find commands that were typed with their object, such as `migrate sql01`."""
+        if self._view is None or self.why_unavailable is None:
+            return []
+        found = [*self._commands_on_objects(wanted, completes_names=completes_names), *self._migrations_to(wanted)]
+        best: dict[str, tuple[tuple[float, ...], Entry]] = {}
+        for rank, entry in sorted(found, key=itemgetter(0)):
+            best.setdefault(entry.title, (rank, entry))
+        rows: list[Ranked] = []
+        for rank, entry in islice(best.values(), _MAX_ORDERS):
+            if entry.target is not None and exists(self._view.cluster, entry.target):
+                reason = self.why_unavailable(entry, entry.target)
+                # What can't be done stays in its place, or Enter would run another command than was typed.
+                rows.append(((_RANK_OF_ORDER, *rank), replace(entry, reason=reason)))
+        return rows
+
+    def _commands_on_objects(self, wanted: str, *, completes_names: bool) -> Iterator[tuple[tuple[float, ...], Entry]]:
+        """Yield the matching commands for each object that is named. Whole names come first."""
+        if self._finder is None:
+            return
+        for order in readings_of(wanted):
+            objects = self._finder.named(order.name)
+            is_completed = not objects
+            if is_completed and completes_names and order.is_unfinished:
+                objects = self._finder.beginning_with(order.name)[:_MAX_ORDERS]
+            kinds = {ref.kind for _, ref in objects}
+            for entry in self._all:
+                if entry.choice is not None or not entry.command.on & kinds:
+                    continue
+                # The selection has no say in the order.
+                match = _matched(order.command, replace(entry, reason="", lacks_object=False))
+                if match is None or match[0][0] >= MatchKind.WITHIN:
+                    continue
+                rank, matched = match
+                for name, ref in objects:
+                    if ref.kind in entry.command.on:
+                        title = f"{name}: {entry.title.partition(': ')[2]}"
+                        yield (is_completed, *rank), replace(matched, title=title, shortcut="", target=ref)
+
+    def _migrations_to(self, wanted: str) -> Iterator[tuple[tuple[float, ...], Entry]]:
+        """Yield the migrations of a search that ends with `to` and a node, or the beginning of one."""
+        order, destination = split_destination(wanted)
+        if order == wanted or self._finder is None:
+            return
+        nodes = self._finder.of_kinds(frozenset({Kind.NODE}), destination)[:_MAX_ORDERS]
+        for rank, entry in self._commands_on_objects(order, completes_names=False):
+            if entry.key in MIGRATION_KINDS:
+                for name, node in nodes:
+                    title = tr("{command} to {node}", command=entry.title, node=name)
+                    yield rank, replace(entry, title=title, destination=node, found_as="")
 
     def _corrected(self, wanted: str) -> str:
         """Return the search with typos corrected to the words of commands and objects, or else of the guide."""
@@ -264,8 +351,8 @@ class PaletteModel(QAbstractListModel):
         if self._view is None or len(wanted.strip()) < _MIN_LETTERS:
             return
         for kind, names in _GROUP_NAMES.items():
-            match = matching_synonym(wanted, names)
-            if match is None:
+            match = matching_cmdlet(wanted, _GROUP_CMDLETS[kind]) or matching_synonym(wanted, names)
+            if match is None or not is_group_shown(self._view.cluster, kind):
                 continue
             close, name = match
             title = tr("Go to {name}", name=tr(names[0]))
@@ -300,6 +387,22 @@ class PaletteModel(QAbstractListModel):
         if role == Qt.ItemDataRole.ToolTipRole:
             return entry.reason or entry.title
         return None
+
+
+def _absent_features(wanted: str) -> Iterator[Ranked]:
+    """Find what hvgui doesn't do. It comes after the commands that match equally well."""
+    if len(wanted.strip()) < _MIN_GUIDE_LETTERS:
+        return
+    for feature in ABSENT_FEATURES:
+        match = matching_cmdlet(wanted, feature.cmdlets.split()) or matching_synonym(wanted, feature.labels)
+        if match is None:
+            continue
+        # Its labels are full of common words, such as `failover`, so a part of one yields to every command.
+        rank = 0.4 if match[0] is MatchKind.SAME else MatchKind.WORDS + 0.6
+        yield (
+            (rank,),
+            GuideLink(tr(feature.title), GUIDE_TOPIC, "", ("info-circle", Ink.MUTED), explanation=tr(feature.advice)),
+        )
 
 
 def _icon_of(entry: Row) -> QIcon:
@@ -376,6 +479,22 @@ class ObjectFinder:
     def names(self) -> list[str]:
         """The names of all objects."""
         return [name for _, name, _ in (*self._vm_names, *self._names)]
+
+    @cached_property
+    def _by_name(self) -> dict[str, list[tuple[str, Ref]]]:
+        objects: dict[str, list[tuple[str, Ref]]] = {}
+        for key, name, ref in (*self._vm_names, *self._names):
+            objects.setdefault(key, []).append((name, ref))
+        return objects
+
+    def named(self, key: str) -> list[tuple[str, Ref]]:
+        """Return the objects that have this name, which is given in lowercase."""
+        return self._by_name.get(key, [])
+
+    def beginning_with(self, letters: str) -> list[tuple[str, Ref]]:
+        """Return the objects whose names begin with these lowercase letters, in the order of the alphabet."""
+        keys = sorted(key for key in self._by_name if key.startswith(letters))
+        return [found for key in keys for found in self._by_name[key]]
 
     def find(self, wanted: str) -> list[tuple[str, Ref]]:
         """Return objects whose name contains the text: exact matches first, then those that begin with it."""

@@ -1,0 +1,65 @@
+"""The palette understands a command together with its object, and a migration with its target."""
+
+from __future__ import annotations
+
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtTest import QTest
+from PySide6.QtWidgets import QLineEdit, QListView
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.menus.command_palette import CommandPalette
+from hvgui.gui.shell.menus.palette_model import Row
+
+
+@pytest.fixture
+def office() -> ClusterRecord:
+    return sample("small-business")
+
+
+def _rows(palette: CommandPalette, typed: str) -> list[Row]:
+    palette.findChild(QLineEdit).setText(typed)
+    model = palette.findChild(QListView).model()
+    return [model.entry(row) for row in range(model.rowCount())]
+
+
+def test_first_row_is_the_command_on_the_typed_object(window: MainWindow) -> None:
+    palette = CommandPalette(window.registry, window)
+    wanted = {
+        "migrate sql01": "SQL01: Live migrate",
+        "SQL01 migrate": "SQL01: Live migrate",
+        "migrate vm sql0": "SQL01: Live migrate",
+        "migrte sql01": "SQL01: Live migrate",
+        "quick migrate sql01 to hv03": "SQL01: Quick migrate to HV03",
+        "add disk to sql01": "SQL01: Add disk",
+        "shut sql01 down": "SQL01: Shut down",
+        "Save-VM -Name 'SQL01'": "SQL01: Save",
+        "sql01 boot order": "SQL01: Settings: Boot order",
+        "drain node hv02": "HV02: Drain... (added by hvgui)",
+        "extend volume1": "Volume1: Extend",
+        "add node": "Cluster: Add node",
+    }
+    assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted
+
+
+def test_refusal_of_the_typed_object_stays_first(window: MainWindow) -> None:
+    first = _rows(CommandPalette(window.registry, window), "start sql01")[0]
+    assert first.title == "SQL01: Start"
+    assert "it is running" in first.reason
+
+
+def test_enter_acts_on_the_typed_vm_and_not_on_the_selected_one(
+    window: MainWindow, office: ClusterRecord, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    vms = {vm.name: vm.id for vm in office.vms}
+    window.context.window.reveal(vm_ref(next(vm for name, vm in vms.items() if name != "SQL01")))
+    asked = []
+    monkeypatch.setattr(window.context.window, "ask_migration", lambda *arguments: asked.append(arguments))
+    palette = CommandPalette(window.registry, window)
+    _rows(palette, "migrate sql01 to hv03")
+    QTest.keyClick(palette.findChild(QLineEdit), Qt.Key.Key_Return)
+    assert asked == [((vms["SQL01"],), TaskKind.LIVE_MIGRATION, office.nodes[2].id)]
