@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from hvgui.cli.files import check_output, write_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_line
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import Media, Resiliency
@@ -25,7 +26,7 @@ from hvgui.cluster.values.units import (
     parse_network_speed,
     parse_rate,
 )
-from hvgui.exchange.building.default_sizes import with_sizes_that_fit
+from hvgui.exchange.building.default_sizes import growth_warning, with_sizes_that_fit
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,
@@ -194,6 +195,8 @@ def run_new(options: argparse.Namespace) -> int:
         resiliency = plan.resiliency or usual_resiliency(plan.nodes)
         room = format_bytes(usable_bytes(record.pool, resiliency))
         print_line(f"The pool has {len(record.pool.drives):,} drives, and room for {room} more as {resiliency.value}.")
+    if warning := growth_warning(plan, Cluster(record)):
+        print_line(f"Warning: {warning}")
     print_line(f"The lab was saved as {options.lab}.")
     return SUCCESS
 

@@ -66,6 +66,18 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
     if problems:
         raise ValueError(problems[0].sentence)
     layout = layout_of(plan)
+    cluster = _cluster_without_volumes(plan, layout)
+    if plan.shared_volumes:
+        _add_volumes(cluster, plan, layout)
+        cluster.volumes[:] = [replace(volume, file_system=plan.file_system) for volume in cluster.volumes]
+    if plan.is_direct:
+        cluster.add_pool(drives_of(plan), plan.resiliency)
+    elif plan.witness and plan.storage_systems == 1:
+        cluster.add_witness()
+    return cluster.record()
+
+
+def _cluster_without_volumes(plan: LabPlan, layout: LabLayout) -> ClusterBuilder:
     networks = _networks(plan)
     cluster = ClusterBuilder(
         ClusterRecord(
@@ -82,14 +94,7 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
         )
     )
     _add_vms(cluster, plan, layout)
-    if plan.shared_volumes:
-        _add_volumes(cluster, plan, layout)
-        cluster.volumes[:] = [replace(volume, file_system=plan.file_system) for volume in cluster.volumes]
-    if plan.is_direct:
-        cluster.add_pool(drives_of(plan), plan.resiliency)
-    elif plan.witness and plan.storage_systems == 1:
-        cluster.add_witness()
-    return cluster.record()
+    return cluster
 
 
 def _add_vms(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
@@ -137,16 +142,22 @@ def _on_dedicated_lun(cluster: ClusterBuilder, vm: VirtualMachine, san: SanId) -
 
 def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
     """Add the planned volumes, which are all of one size."""
-    used = cluster.disk_bytes()[1]
-    files = memory_files(cluster.base.profile, cluster.vms.values())
+    used = _used_bytes(cluster, plan)
     size = _volume_bytes(plan, layout)
     for row in range(plan.volumes):
         san = SanId(row % plan.storage_systems)
-        used_bytes = min(size, used[row] + files[VolumeId(row)])
+        used_bytes = min(size, used[row])
         node = _coordinator(plan, row, san)
         name = f"Volume{row + 1}"
         lun_name = lun_name_of(name) if plan.is_direct else f"LUN{row + 1}"
         cluster.add_volume(name, lun_name, size, node, san=san, used_bytes=used_bytes)
+
+
+def _used_bytes(cluster: ClusterBuilder, plan: LabPlan) -> list[int]:
+    """Return for each volume the size of its disks' and memory files."""
+    disk_files = cluster.disk_bytes()[1]
+    files = memory_files(cluster.base.profile, cluster.vms.values())
+    return [disk_files[row] + files[VolumeId(row)] for row in range(plan.volumes)]
 
 
 def _volume_bytes(plan: LabPlan, layout: LabLayout) -> int:
@@ -637,19 +648,32 @@ def _placement_problems(plan: LabPlan, layout: LabLayout) -> Iterator[_FieldProb
 
 
 def _space_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
-    """Check that the volumes are large enough for their disks at maximum size."""
+    """Check that the volumes are large enough for the files that the VMs begin with."""
     if plan.is_direct:
         yield from _pool_space_problems(plan, _volume_bytes(plan, layout_of(plan)))
-    if not plan.shared_volumes or not plan.volume_bytes:
+    if not can_disks_outgrow_volumes(plan):
         return
-    needed = max(clustered_disk_bytes(plan, layout_of(plan)))
-    if needed > plan.volume_bytes:
+    needed = _fullest_volume_bytes(replace(plan, volume_bytes=0))
+    if needed >= plan.volume_bytes:
         needed_text, volume_text = format_compared_bytes(needed, plan.volume_bytes)
         yield (
             "volume_bytes",
-            f"The disks on a volume can grow to {needed_text}, but the volume has only "
+            f"The files on a volume need {needed_text}, but the volume has only "
             f"{volume_text}. Use larger or more volumes.",
         )
+
+
+def can_disks_outgrow_volumes(plan: LabPlan) -> bool:
+    """Return whether the disks on a volume are larger than it at their maximum size. The VMs must fit the nodes."""
+    if not plan.shared_volumes or not plan.volume_bytes:
+        return False
+    return max(clustered_disk_bytes(plan, layout_of(plan))) > plan.volume_bytes
+
+
+@lru_cache(maxsize=8)
+def _fullest_volume_bytes(plan: LabPlan) -> int:
+    """How full a disk begins is drawn with its VM, so the VMs are built."""
+    return max(_used_bytes(_cluster_without_volumes(plan, layout_of(plan)), plan))
 
 
 def subnet_of(number: int) -> ipaddress.IPv4Network:

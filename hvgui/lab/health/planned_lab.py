@@ -21,6 +21,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import count_of
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
+from hvgui.exchange.building.default_sizes import growth_warning
 from hvgui.exchange.building.lab_plan import LabPlan
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.lab.capacity.report import capacity_report
@@ -69,6 +70,8 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
     failures = _sentences_with_verdict(validation, Verdict.FAILED)
     lacks_reserve = assessment.n_minus_1 == "no"
     remarks = [*_health_remarks(cluster, lacks_reserve=lacks_reserve), *_san_remarks(plan, cluster)]
+    if warning := growth_warning(plan, cluster):
+        remarks.append(Remark(Rating.WARNING, warning))
     verdict = _verdict_remark(cluster, failures, assessment, on_progress)
     details = (_validation_detail(validation), rests_on(assessment))
     return LabPreview(

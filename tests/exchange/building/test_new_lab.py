@@ -147,7 +147,7 @@ def _article_with(**changes: object) -> LabPlan:
         (_article_with(networks=(NetworkPlan("A", role=NetworkRole.NONE),)), PlanPart.NETWORKS, "No network allows"),
         (_article_with(san=" "), PlanPart.STORAGE, "needs a name"),
         (_article_with(volumes=0), PlanPart.STORAGE, "1 to 256 volumes"),
-        (_article_with(volume_bytes=100 * GIB), PlanPart.STORAGE, "can grow to"),
+        (_article_with(volume_bytes=10 * GIB), PlanPart.STORAGE, "The files on a volume need"),
         (_article_with(machines=(VmGroup("file server", 40),)), PlanPart.MACHINES, "don't fit"),
         (_article_with(machines=(VmGroup("abacus", 1),)), PlanPart.MACHINES, "no virtual machine type 'abacus'"),
         (_article_with(hardware_virtualisation=False), PlanPart.MACHINES, "no hardware virtualization"),

@@ -150,7 +150,7 @@ _MISTAKES = (
     ({"site count": 2, "platform": "2012 R2"}, "site count", "doesn't support sites"),
     ({"network 1 name": "client"}, "network 1 name", "Two networks are named"),
     ({f"network {row} role": NetworkRole.NONE for row in range(3)}, "network 2 role", "No network allows"),
-    ({"volume size": 10 * GIB}, "volume size", "can grow to"),
+    ({"volume size": 10 * GIB}, "volume size", "The files on a volume need"),
     ({"storage kind": "direct", "platform": "2012 R2"}, "storage kind", "2016 or later"),
     ({"storage kind": "direct", "node count": 0}, "node count", "not 0"),
     ({"storage kind": "direct", "drive media": Media.HDD}, "cache drives", "HDDs require a cache"),
