@@ -46,6 +46,12 @@ def test_first_row_is_the_command_on_the_typed_object(window: MainWindow) -> Non
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted
 
 
+def test_unfinished_target_lists_the_other_nodes(window: MainWindow, office: ClusterRecord) -> None:
+    owner = next(vm.owner for vm in office.vms if vm.name == "SQL01")
+    titles = [row.title for row in _rows(CommandPalette(window.registry, window), "live migrate sql01 to hv")]
+    assert titles[:2] == [f"SQL01: Live migrate to {node.name}" for node in office.nodes if node.id != owner]
+
+
 def test_refusal_of_the_typed_object_stays_first(window: MainWindow) -> None:
     first = _rows(CommandPalette(window.registry, window), "start sql01")[0]
     assert first.title == "SQL01: Start"

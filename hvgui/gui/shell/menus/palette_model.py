@@ -265,12 +265,16 @@ class PaletteModel(QAbstractListModel):
     def _migrations_to(self, wanted: str) -> Iterator[tuple[tuple[float, ...], Entry]]:
         """Yield the migrations of a search that ends with `to` and a node, or the beginning of one."""
         order, destination = split_destination(wanted)
-        if order == wanted or self._finder is None:
+        if order == wanted or self._finder is None or self._view is None:
             return
         nodes = self._finder.of_kinds(frozenset({Kind.NODE}), destination)[:_MAX_ORDERS]
         for rank, entry in self._commands_on_objects(order, completes_names=False):
-            if entry.key in MIGRATION_KINDS:
-                for name, node in nodes:
+            if entry.key not in MIGRATION_KINDS or entry.target is None:
+                continue
+            vm = self._view.cluster.vms.get(entry.target.vm)
+            for name, node in nodes:
+                # The VM's own node is only listed if it's named, and the dialog then says so.
+                if vm is not None and (node.node != vm.owner or name.casefold() == destination):
                     title = tr("{command} to {node}", command=entry.title, node=name)
                     yield rank, replace(entry, title=title, destination=node, found_as="")
 
