@@ -41,6 +41,8 @@ def test_first_row_is_the_command_on_the_typed_object(window: MainWindow) -> Non
         "sql01 boot order": "SQL01: Settings: Boot order",
         "drain node hv02": "HV02: Drain... (added by hvgui)",
         "extend volume1": "Volume1: Extend",
+        "clone sql01": "SQL01: Import with new ID",
+        "crash hv02": "HV02: Simulate failure",
         "add node": "Cluster: Add node",
     }
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted

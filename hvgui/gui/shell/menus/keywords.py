@@ -33,7 +33,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.connect": ("console", "vmconnect"),
     "vm.turn-off": ("power off",),
     "vm.reset": ("reboot", "restart"),
-    "failure.simulate": ("outage",),
+    "failure.simulate": ("outage", "fail", "crash"),
     "failure.restore": (
         *("Restore link", "Restore LUN", "Restore this SAN", "Restore storage path", "Restore drive"),
         *("Restore this site or rack", "Restore file share or cloud witness"),

@@ -83,6 +83,8 @@ MIGRATION_KINDS = {
     "vm.move": TaskKind.MOVE,
 }
 """The commands that can be typed with the node to go to."""
+_PROPOSED_KINDS = {"file.import-vm": frozenset({Kind.VM}), "failure.simulate": frozenset({Kind.NODE})}
+"""The commands that need no selection, but propose a selected object of these kinds."""
 _IS_EXACT = re.compile(r"\d\.\d|\w:\S|^vlan ?\d", re.IGNORECASE)
 _MENU_DECORATION = re.compile(r"^\s*More Actions\s*>\s*|(?:\.\.\.|…)$", re.IGNORECASE)
 """A command may be typed as a menu shows it, also one of Failover Cluster Manager."""
@@ -250,7 +252,8 @@ class PaletteModel(QAbstractListModel):
                 objects = self._finder.beginning_with(order.name)[:_MAX_ORDERS]
             kinds = {ref.kind for _, ref in objects}
             for entry in self._all:
-                if entry.choice is not None or not entry.command.on & kinds:
+                wanted_kinds = entry.command.on or _PROPOSED_KINDS.get(entry.key, frozenset())
+                if entry.choice is not None or not wanted_kinds & kinds:
                     continue
                 # The selection has no say in the order.
                 match = _matched(order.command, replace(entry, reason="", lacks_object=False))
@@ -258,7 +261,7 @@ class PaletteModel(QAbstractListModel):
                     continue
                 rank, matched = match
                 for name, ref in objects:
-                    if ref.kind in entry.command.on:
+                    if ref.kind in wanted_kinds:
                         title = f"{name}: {entry.title.partition(': ')[2]}"
                         yield (is_completed, *rank), replace(matched, title=title, shortcut="", target=ref)
 

@@ -10,7 +10,7 @@ from hvgui.gui.style.translate import tr
 
 _WORD = re.compile(r"\w+")
 _SEPARATOR = re.compile("[->]")
-_CMDLET = re.compile(r"\s*(?:[\w-]+\\)?(?P<name>[a-z]+-[a-z]*)(?:\s+-\w*)*\s*", re.IGNORECASE)
+_CMDLET = re.compile(r"\s*(?:[\w-]+\\)?(?P<name>[a-z]+-[a-z\d]*)(?:\s+-\w*)*\s*", re.IGNORECASE)
 """A cmdlet, perhaps with its module and switches. It has no values: `typed_orders.py` takes out a name."""
 _RUN_BONUS = 4
 _WORD_START_BONUS = 6
