@@ -1,0 +1,116 @@
+"""A card has one voice: the order of its warnings, its repetitions, and its check marks."""
+
+from __future__ import annotations
+
+from itertools import permutations
+
+import pytest
+
+from hvgui.cluster.results.afterward import AfterwardAnswer, MarginKey, RowTopic, StandingQuestion, row_of
+from hvgui.cluster.results.afterward_answer import with_afterward
+from hvgui.cluster.results.brief import Brief, Remark, brief_of
+from hvgui.cluster.results.harm import Harm
+from hvgui.cluster.results.harm_answer import rated
+from hvgui.cluster.results.rating import NEUTRAL, Rating
+
+FAILOVER, MEMORY, SPACE, SITE, PROCESSORS, STORAGE, START = StandingQuestion
+VOLUME_1 = (1, None, None, "")
+VOLUME_2 = (2, None, None, "")
+
+
+def answer(
+    question: StandingQuestion, rating: Rating = Rating.WARNING, after: float = 1.0, **fields
+) -> AfterwardAnswer:
+    text = f"{question.name} {after:g}."
+    return AfterwardAnswer(question, rating, text, text, text, after=after, **fields)
+
+
+def card(*remarks: Remark) -> Brief:
+    return brief_of("Done.", Rating.GOOD, remarks)
+
+
+def warnings_of(brief: Brief) -> list[str]:
+    return [remark.text for remark in (brief.lead, *brief.remarks) if remark.rating.is_trouble]
+
+
+def on_space(code: str, place: tuple | None) -> Remark:
+    return Remark(Rating.WARNING, "Check.", code, place and MarginKey(SPACE, place=place))
+
+
+def test_warnings_stand_in_the_order_of_their_harm() -> None:
+    in_order = [
+        answer(SPACE, after=14, place=VOLUME_1),
+        *map(answer, (MEMORY, STORAGE, PROCESSORS, FAILOVER)),
+        answer(SPACE, after=15, place=VOLUME_2),
+        answer(SITE),
+        answer(START, place=VOLUME_1),
+    ]
+    check = Remark(Rating.WARNING, "Check.", "local-disk")
+    fault = Remark(Rating.WARNING, "Fault.", "bad-route")
+    for remarks in permutations((check, fault)):
+        harm = Harm(afterward=tuple(reversed(in_order)), fault_codes=frozenset({fault.code}))
+
+        assert warnings_of(rated(card(*remarks), harm)) == ["Fault.", *(one.forecast for one in in_order), "Check."]
+
+
+def test_guest_that_its_own_settings_starve_leads() -> None:
+    brief = with_afterward(card(Remark(Rating.WARNING, "Short.", "demand-above-limit")), [answer(MEMORY, node=1)])
+
+    assert warnings_of(brief) == ["Short.", "MEMORY 1."]
+
+
+def test_job_that_was_sent_keeps_its_headline() -> None:
+    brief = with_afterward(card(), [answer(FAILOVER)], is_done=True)
+
+    assert (brief.sentence, brief.outcome, brief.rating) == ("Done.", "FAILOVER 1.", Rating.WARNING)
+
+
+@pytest.mark.parametrize(
+    ("check", "stays"),
+    [
+        pytest.param(on_space("nearly-full", VOLUME_1), False, id="same volume"),
+        pytest.param(on_space("nearly-full", VOLUME_2), True, id="other volume"),
+        pytest.param(on_space("nearly-full", None), True, id="either volume"),
+        pytest.param(on_space("", VOLUME_1), False, id="statement"),
+        pytest.param(on_space("local-disk", None), True, id="other subject"),
+    ],
+)
+def test_check_only_gives_way_to_a_warning_on_its_own_object(check: Remark, stays: bool) -> None:
+    answers = [answer(SPACE, place=VOLUME_1), answer(SPACE, Rating.GOOD, 500, place=VOLUME_2)]
+
+    assert ("Check." in warnings_of(with_afterward(card(check), answers))) is stays
+
+
+@pytest.mark.parametrize(
+    ("check", "marked"),
+    [
+        pytest.param(on_space("overcommitted", VOLUME_1), [MEMORY], id="same volume"),
+        pytest.param(on_space("overcommitted", VOLUME_2), [MEMORY, SPACE], id="other volume"),
+        pytest.param(on_space("overcommitted", None), [MEMORY], id="any volume"),
+        pytest.param(Remark(NEUTRAL, "Note.", "overcommitted"), [MEMORY, SPACE], id="only a note"),
+        pytest.param(Remark(Rating.WARNING, "Low.", margin=MarginKey(MEMORY, 1)), [SPACE], id="same node"),
+        pytest.param(Remark(Rating.WARNING, "Low.", margin=MarginKey(MEMORY, 2)), [MEMORY, SPACE], id="other node"),
+        pytest.param(Remark(Rating.WARNING, "Short.", "demand-above-limit"), [SPACE], id="own maximum"),
+        pytest.param(Remark(Rating.WARNING, "Off.", "will-not-start"), [], id="won't start"),
+    ],
+)
+def test_no_check_mark_stands_under_a_warning_on_the_same(check: Remark, marked: list[StandingQuestion]) -> None:
+    answers = [answer(MEMORY, Rating.GOOD, node=1), answer(SPACE, Rating.GOOD, 500, place=VOLUME_1)]
+
+    assert [item.question for item in with_afterward(card(check), answers).afterward] == marked
+
+
+def test_row_has_the_worst_answer_of_each_of_its_three_items() -> None:
+    answers = [answer(question, Rating.GOOD, 100, place=VOLUME_1) for question in (FAILOVER, MEMORY, SPACE)]
+    answers += [answer(START, place=VOLUME_1), answer(PROCESSORS, NEUTRAL), answer(STORAGE), answer(SITE)]
+
+    row = row_of(answers)
+
+    assert [item.question for item in row] == [SITE, STORAGE, START]
+    assert [item.question.topic for item in row] == list(RowTopic)
+
+
+def test_unknown_load_of_processors_leaves_the_check_mark_on_memory() -> None:
+    (item,) = row_of([answer(PROCESSORS, Rating.UNKNOWN), answer(MEMORY, Rating.GOOD)])
+
+    assert item.question is MEMORY
