@@ -162,6 +162,15 @@ def _sum_of_weeks(demands: Sequence[_Demand]) -> Course:
 # Processors
 
 
+def may_overload_processors(cluster: Cluster, node: NodeId, arriving: Sequence[VirtualMachine] = ()) -> bool:
+    """Return False if a node stays below its limit even if all its guests peak at once. That is quick."""
+    record = cluster.nodes[node]
+    running = [vm for vm in cluster.vms_owned_by(node) if vm.assigned_bytes]
+    wanted = sum([vm.load.cpu.busiest * vm.vcpus for vm in (*running, *arriving)])
+    wanted += max(record.own_load_by_hour, default=record.own_load_processors)
+    return wanted >= cluster.load_watch.processors_limit * cluster.logical_processors_of(node)
+
+
 def processor_load(cluster: Cluster, node: NodeId, arriving: Sequence[VirtualMachine] = ()) -> PeakLoad:
     """Return the load on a node's processors. `arriving`: VMs that would run there too."""
     record = cluster.nodes[node]
@@ -179,6 +188,16 @@ def processor_load(cluster: Cluster, node: NodeId, arriving: Sequence[VirtualMac
 
 
 # Storage
+
+
+def may_overload_storage(cluster: Cluster) -> bool:
+    """Return False if each SAN could carry all guests, even if they all peak at once. That is quick."""
+    loads = [vm.load for vm in cluster.vms.values() if vm.assigned_bytes]
+    peaks_iops = np.array([load.disk_iops.busiest for load in loads])
+    operations = float(peaks_iops.sum())
+    traffic_bytes = float(peaks_iops @ np.array([load.disk_bytes_per_io for load in loads]))
+    shares = (max(operations / san.iops, traffic_bytes / san.bytes_per_second) for san in cluster.sans.values())
+    return any(map(STORAGE_LOAD.is_beyond, shares))
 
 
 def storage_loads(cluster: Cluster, vms: Iterable[VirtualMachine]) -> dict[SanId, PeakLoad]:

@@ -24,6 +24,7 @@ from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.requests.checks.maintenance_checks import batch_names
 from hvgui.requests.verdicts.assessment import assess, with_statements, worsened
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.vm_statements import lost_clients
 
 _NOTHING_ELSE = "nothing else changes meanwhile"
@@ -34,14 +35,21 @@ def assess_world(world: World) -> Assessment:
     return assess(world.cluster, node_cpu_shares(world))
 
 
-def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, failures: bool = True) -> Assessment:
+def consequences(
+    before: Cluster,
+    after: World,
+    ended: Iterable[Task] = (),
+    *,
+    failures: bool = True,
+    verdicts: FailureVerdicts | None = None,
+) -> Assessment:
     """Return what is worse in a simulation that has run ahead.
 
     `ended`: the tasks whose lost clients are reported. `failures`: whether to check N-1 capacity, which needs a
-    simulation with all VMs.
+    simulation with all VMs. `verdicts`: those on the present state of `after`, if the caller keeps them.
     """
     before = with_vms_already_lost(before, after.cluster)
-    worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
+    worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures, verdicts=verdicts)
     if _only_echoes_a_start(worsening, before, after.cluster):
         worsening = replace(worsening, statements=worsening.without(Aspect.N_MINUS_1).statements)
     return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))

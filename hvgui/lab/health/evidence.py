@@ -85,7 +85,7 @@ class HealthEvidence:
     @cached_property
     def margins(self) -> Margins:
         """Return the margins by which jobs are judged too."""
-        return Margins(self.cluster)
+        return Margins(self.cluster, self.verdicts)
 
     @property
     def spare(self) -> SpareCapacity:

@@ -36,7 +36,7 @@ from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.network.switches import NetworkOutages, macs_left, uncommon_switches
 from hvgui.cluster.rules.numa import nodes_without_spanning
-from hvgui.cluster.rules.peak_loads import processor_load
+from hvgui.cluster.rules.peak_loads import may_overload_processors, processor_load
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -316,7 +316,8 @@ class HostRatings:
         arriving = [*self._taken.get(node, ()), vm]
         if would_be_short(self._cluster, node, arriving):
             return SHORT_AT_PEAK
-        if processor_load(self._cluster, node, arriving).is_beyond:
+        may_overload = may_overload_processors(self._cluster, node, arriving)
+        if may_overload and processor_load(self._cluster, node, arriving).is_beyond:
             return OVERLOADED_AT_PEAK
         return ""
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 import numpy as np
 from msgspec.structs import replace
@@ -98,11 +98,15 @@ def _pictures_of(
 def _failover_picture(now: Margins, then: Margins | None) -> FailoverPicture:
     rows = []
     for question in OF_FAILURES:
-        earlier: dict[Hashable, FailureOutcome] = {}
-        if then is not None:
-            earlier = {subject: _outcome_of(margin, then) for subject, margin in then.failures(question).items()}
+        earlier = {} if then is None else then.failures(question)
         for subject, margin in now.failures(question).items():
-            rows.append(FailureRow(_what_fails(now.cluster, margin), earlier.get(subject), _outcome_of(margin, now)))
+            with_job = _outcome_of(margin, now)
+            without_job = None
+            if then is not None and subject in earlier:
+                # Most failures are harmless on both sides, and placing all their VMs again would slow every forecast.
+                is_same = with_job.rating is Rating.GOOD and then.seems_harmless(earlier[subject])
+                without_job = with_job if is_same else _outcome_of(earlier[subject], then)
+            rows.append(FailureRow(_what_fails(now.cluster, margin), without_job, with_job))
     return FailoverPicture(tuple(rows))
 
 

@@ -167,14 +167,20 @@ def _assumed_for_failures(cluster: Cluster) -> Iterator[str]:
 
 
 def worsened(
-    before: Cluster, after: Cluster, cpu_shares: CpuShares | None = None, *, failures: bool = True
+    before: Cluster,
+    after: Cluster,
+    cpu_shares: CpuShares | None = None,
+    *,
+    failures: bool = True,
+    verdicts: FailureVerdicts | None = None,
 ) -> Assessment:
     """Return the assessment of `after` with only the problems that are new or worse.
 
     `cpu_shares`: those of `after`. Processors only count where a node has a higher load, because loads also vary on
-    their own.
+    their own. `verdicts` is as in `assess`.
     """
-    return only_worse(assess(after, cpu_shares, failures=failures), before, after, failures=failures)
+    now = assess(after, cpu_shares, failures=failures, verdicts=verdicts)
+    return only_worse(now, before, after, failures=failures)
 
 
 def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bool) -> Assessment:

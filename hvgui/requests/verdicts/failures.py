@@ -91,11 +91,13 @@ class FailureVerdicts:
         With `time_ns`, the VMs have their load of that hour instead of their usual peak. `spare` is the cluster's
         spare capacity, if the caller has it. Without `with_prices`, a yes comes without its price, which is quicker.
         """
-        self._with_prices = with_prices
+        self.with_prices = with_prices
         self.spare = spare or SpareCapacity(cluster)
         self.cluster = self.spare.cluster
         self.up = tuple(node.id for node in self.cluster.up_nodes)
         self.peak = UsualPeak(self.cluster, time_ns)
+        self.max_placed_for_price = MAX_PLACED_FOR_PRICE
+        self._judged: dict[tuple[Failure, int], tuple[FailureVerdict, LossResult]] = {}
 
     def after_change(self, cluster: Cluster, nodes: Collection[NodeId]) -> FailureVerdicts:
         """Return the verdicts for a copy of `cluster` that only differs in the running VMs of these nodes."""
@@ -118,12 +120,12 @@ class FailureVerdicts:
         reasons = [loss.reason] if loss.reason else []
         # Adding up the loads takes long, so it's left out where they can be neither a reason nor a price.
         shortage = None
-        if loss.answer != "no" and (self._with_prices or has_real_loads(self.cluster)):
+        if loss.answer != "no" and (self.with_prices or has_real_loads(self.cluster)):
             shortage = self.peak.shortage(failure.nodes)
         # Loads that are made up can warn, but they can't be the reason for a no.
         if shortage is not None and has_real_loads(self.cluster):
             reasons.append(shortage)
-        elif loss.answer == "yes" and self._with_prices:
+        elif loss.answer == "yes" and self.with_prices:
             reasons += self._prices(failure, loss)
             reasons += self._find_known_faults(failure, loss)
             if shortage is not None and shortage.code is ReasonCode.MEMORY_SHORT:
@@ -152,11 +154,21 @@ class FailureVerdicts:
         return verdict
 
     def of_each(self, failures: Iterable[Failure], max_effort: int = MAX_PLACED) -> Iterator[FailureVerdict]:
-        """Yield the verdict on each failure. Together they place no more than `max_effort` VMs."""
+        """Return the verdict on each failure. Together they place no more than `max_effort` VMs."""
+        return (verdict for verdict, _ in self.of_each_with_loss(failures, max_effort))
+
+    def of_each_with_loss(
+        self, failures: Iterable[Failure], max_effort: int = MAX_PLACED
+    ) -> Iterator[tuple[FailureVerdict, LossResult]]:
+        """Yield the verdicts of `of_each`, each with what becomes of the VMs."""
         for failure in failures:
-            loss = self.loss_of(failure, max_effort)
+            # A job's assessment and its margins ask the same.
+            if (failure, max_effort) not in self._judged:
+                loss = self.loss_of(failure, max_effort)
+                self._judged[failure, max_effort] = (self.of(failure, loss), loss)
+            verdict, loss = self._judged[failure, max_effort]
             max_effort -= loss.effort
-            yield self.of(failure, loss)
+            yield verdict, loss
 
     @cached_property
     def of_each_node(self) -> tuple[FailureVerdict, ...]:
@@ -268,7 +280,7 @@ class FailureVerdicts:
         """Return where the VMs restart. None: there are too many to work that out only for the price."""
         if loss.restarts:
             return loss.restarts
-        if len(self.cluster.vms) <= MAX_PLACED_FOR_PRICE:
+        if len(self.cluster.vms) <= self.max_placed_for_price:
             return self.spare.placement(*failure.nodes)
         return None
 

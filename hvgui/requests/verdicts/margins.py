@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Hashable, Iterable, Mapping
+from copy import copy
 from functools import cached_property
 from typing import NamedTuple
 
@@ -16,13 +17,19 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results import margin_limits as limits
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.verdict import OF_LOAD, Failure, FailureVerdict, ReasonCode, VerdictValue
-from hvgui.cluster.rules.peak_loads import PeakLoad, processor_load, storage_loads
-from hvgui.cluster.rules.storage.space_runway import SpaceRunway, space_runway
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.rules.peak_loads import (
+    PeakLoad,
+    may_overload_processors,
+    may_overload_storage,
+    processor_load,
+    storage_loads,
+)
+from hvgui.cluster.rules.storage.space_runway import SpaceRunway, days_until_written_full, space_runway
+from hvgui.cluster.rules.storage.volume_space import WARNING_DAYS, StoragePlace, known_room, memory_file_place
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.requests.checks.memory_files import first_without_room
-from hvgui.requests.checks.shared_memory import PeakMemory, peak_memory
-from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult
+from hvgui.requests.checks.shared_memory import PeakMemory, may_lack_memory, peak_memory
+from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures
 
 MAX_VMS_COUNTED = 500
@@ -47,7 +54,7 @@ class FailureMargin(NamedTuple):
     """What the failure of one node or one site leaves down."""
 
     verdict: FailureVerdict
-    """It has no price. `Margins.with_price` adds that."""
+    """It may lack its price. `Margins.with_price` adds that."""
     loss: LossResult
     figure: float = 0.0
     """The number of VMs that stay down, `OVERLOADED_AFTER_FAILURE` or `EVERYTHING_STOPS`. 0 if that isn't known."""
@@ -63,8 +70,10 @@ class FailureMargin(NamedTuple):
 class Margins:
     """The margins of one state of a cluster, which must not change meanwhile."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, verdicts: FailureVerdicts | None = None) -> None:
+        """`verdicts`: those of the same state, if the caller has them."""
         self.cluster = cluster
+        self._given_verdicts = verdicts
         self._failures: dict[StandingQuestion, dict[Hashable, FailureMargin]] = {}
         self._prices: dict[Failure, FailureVerdict] = {}
         self._memory: dict[NodeId, PeakMemory | None] = {}
@@ -80,12 +89,19 @@ class Margins:
     def beyond(self, question: StandingQuestion) -> Figures:
         """Return the figures that are known to be beyond their limit."""
         figures: Figures
-        if question in (StandingQuestion.PROCESSORS, StandingQuestion.STORAGE):
-            return {subject: load.peak for subject, load in self.loads(question).items() if load.is_beyond}
+        # Quick bounds settle most nodes and SANs, which matters with thousands of VMs.
+        if question is StandingQuestion.PROCESSORS:
+            busy = (node.id for node in self.cluster.up_nodes if may_overload_processors(self.cluster, node.id))
+            return {node: self.processors(node).peak for node in busy if self.processors(node).is_beyond}
+        if question is StandingQuestion.STORAGE:
+            loads = self.storage if may_overload_storage(self.cluster) else {}
+            return {san: load.peak for san, load in loads.items() if load.is_beyond}
         if question is StandingQuestion.START:
             return dict.fromkeys(self.unstartable, 1.0)
         if question is StandingQuestion.MEMORY:
-            figures = self._lacks_on(node.id for node in self.cluster.up_nodes)
+            figures = self._lacks_on(
+                node.id for node in self.cluster.up_nodes if may_lack_memory(self.cluster, node.id)
+            )
         elif question is StandingQuestion.SPACE:
             figures = self.figures(question, self.places)
         else:
@@ -104,7 +120,8 @@ class Margins:
             return {place: self._share_filled_a_day(place) for place in self.places if place in subjects}
         if question is StandingQuestion.START:
             return {vm.id: float(vm.id in self.unstartable) for vm in self.stopped_vms}
-        return {subject: load.peak for subject, load in self.loads(question).items() if subject in subjects}
+        loads = {subject: self.load(question, subject) for subject in subjects}
+        return {subject: load.peak for subject, load in loads.items() if load is not None}
 
     # How many VMs stay down if a node or a site fails?
 
@@ -116,14 +133,22 @@ class Margins:
 
     def with_price(self, margin: FailureMargin) -> FailureVerdict:
         """Return the whole verdict on a failure, as the overview has it."""
+        if self._verdicts.with_prices:
+            return margin.verdict
         failure = margin.verdict.failure
         if failure not in self._prices:
             self._prices[failure] = self._verdicts_with_prices.of(failure, margin.loss)
         return self._prices[failure]
 
+    def seems_harmless(self, margin: FailureMargin) -> bool:
+        """Return whether a failure has no price, as far as that can be told without placing each of its VMs."""
+        estimates = copy(self._verdicts_with_prices)
+        estimates.max_placed_for_price = 0
+        return not estimates.of(margin.verdict.failure, margin.loss).reasons
+
     @cached_property
     def _verdicts(self) -> FailureVerdicts:
-        return FailureVerdicts(self.cluster, with_prices=False)
+        return self._given_verdicts or FailureVerdicts(self.cluster, with_prices=False)
 
     @cached_property
     def _verdicts_with_prices(self) -> FailureVerdicts:
@@ -143,13 +168,9 @@ class Margins:
         return {(failure.place_kind, failure.place): failure for failure in partial_losses}
 
     def _judge(self, failures: Mapping[Hashable, Failure]) -> dict[Hashable, FailureMargin]:
-        margins = {}
-        effort_left = MAX_PLACED
-        for subject, failure in failures.items():
-            loss = self._verdicts.loss_of(failure, effort_left)
-            effort_left -= loss.effort
-            margins[subject] = self._with_figure(FailureMargin(self._verdicts.of(failure, loss), loss))
-        return margins
+        judged = self._verdicts.of_each_with_loss(failures.values())
+        margins = (self._with_figure(FailureMargin(verdict, loss)) for verdict, loss in judged)
+        return dict(zip(failures, margins, strict=True))
 
     def _with_figure(self, margin: FailureMargin) -> FailureMargin:
         verdict = margin.verdict
@@ -201,11 +222,11 @@ class Margins:
         peaks = filter(None, map(self.memory, nodes))
         return {vm: lack.share for peak in peaks for vm, lack in peak.lacks.items()}
 
-    def loads(self, question: StandingQuestion) -> Mapping[Hashable, PeakLoad]:
-        """Return the load of each node's processors, or that of each SAN."""
+    def load(self, question: StandingQuestion, subject: Hashable) -> PeakLoad | None:
+        """Return the load on a node's processors, or on a SAN. None: the cluster has no such one that is up."""
         if question is StandingQuestion.PROCESSORS:
-            return {node.id: self.processors(node.id) for node in self.cluster.up_nodes}
-        return dict(self.storage.items())
+            return next((self.processors(node.id) for node in self.cluster.up_nodes if node.id == subject), None)
+        return next((load for san, load in self.storage.items() if san == subject), None)
 
     def processors(self, node: NodeId) -> PeakLoad:
         """Return the load on a node's processors."""
@@ -233,6 +254,19 @@ class Margins:
         if place not in self._space:
             self._space[place] = space_runway(self.cluster, place)
         return self._space[place]
+
+    def may_run_out_sooner(self, place: StoragePlace, then: Margins) -> bool:
+        """Return False if a place has the room that it had, and its guests don't fill it soon.
+
+        Only its history could then make it short, and no sooner than it did. Finding that trend takes long.
+        """
+        room_bytes = known_room(self.cluster, place)
+        if room_bytes is None:
+            return False
+        earlier_bytes = known_room(then.cluster, place) if place.exists_in(then.cluster) else None
+        if earlier_bytes is None or (room_bytes < earlier_bytes and not limits.is_unchanged(earlier_bytes, room_bytes)):
+            return True
+        return days_until_written_full(self.cluster, place, room_bytes) <= WARNING_DAYS
 
     def _share_filled_a_day(self, place: StoragePlace) -> float:
         runway = self.space(place)

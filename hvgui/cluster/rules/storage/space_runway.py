@@ -77,15 +77,22 @@ def space_runway(
     room_bytes = known_room(cluster, place)
     if room_bytes is None:
         return None
-    writing_days = min(
-        _days_until_written(_writes_in(cluster, place, planned), room_bytes - more_bytes),
-        _days_until_pool_is_full(cluster, place, more_bytes, planned),
-    )
+    writing_days = days_until_written_full(cluster, place, room_bytes, more_bytes, planned)
     trend = None if place.volume is None else past_use_of(cluster, cluster.volumes[place.volume]).trend
     if trend is None:
         return SpaceRunway(math.inf, writing_days, knows_all_growth=not is_imported(cluster))
     history_days = trend.days_until_used(room_bytes - more_bytes)
     return SpaceRunway(math.inf if history_days is None else history_days, writing_days, knows_all_growth=True)
+
+
+def days_until_written_full(
+    cluster: Cluster, place: StoragePlace, room_bytes: int, more_bytes: int = 0, planned: Sequence[VirtualMachine] = ()
+) -> float:
+    """Return the `writing_days` of a place that has so much room. The other arguments are as in `space_runway`."""
+    return min(
+        _days_until_written(_writes_in(cluster, place, planned), room_bytes - more_bytes),
+        _days_until_pool_is_full(cluster, place, more_bytes, planned),
+    )
 
 
 def days_of_space(cluster: Cluster, place: StoragePlace) -> float | None:

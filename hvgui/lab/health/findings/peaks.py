@@ -60,7 +60,8 @@ def _memory_findings(margins: Margins) -> Iterator[HealthFinding]:
 
 def _processor_findings(margins: Margins, left_out: set[NodeId | None]) -> Iterator[HealthFinding]:
     cluster = margins.cluster
-    nodes = [node.id for node in cluster.up_nodes if node.id not in left_out and margins.processors(node.id).is_beyond]
+    overloaded = margins.beyond(StandingQuestion.PROCESSORS)
+    nodes = [node for node in cluster.nodes if node in overloaded and node not in left_out]
     if not nodes:
         return
     nodes.sort(key=lambda node: -margins.processors(node).peak)
@@ -82,9 +83,9 @@ def _processor_findings(margins: Margins, left_out: set[NodeId | None]) -> Itera
 
 def _storage_findings(margins: Margins) -> Iterator[HealthFinding]:
     cluster = margins.cluster
-    for san, load in margins.storage.items():
-        if not load.is_beyond:
-            continue
+    overloaded = margins.beyond(StandingQuestion.STORAGE)
+    for san in (san for san in cluster.sans if san in overloaded):
+        load = margins.storage[san]
         name = cluster.sans[san].name
         is_doubtful = load.rests_on_division
         yield HealthFinding(
