@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -17,10 +17,13 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.running_jobs import seconds_left, share_of_time
 from hvgui.gui.model.labels.vms import has_passes, pass_per_mille
+from hvgui.gui.model.migration_bookings import Migration as Migration  # noqa: PLC0414
+from hvgui.gui.model.migration_bookings import MigrationBookings
 from hvgui.gui.style.translate import tr
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
 from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
@@ -28,13 +31,13 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.frames import Frame
 
-Migration = LiveMigrate | QuickMigrate | MoveVm
-
 KINDS: dict[TaskKind, type[Migration]] = {
     TaskKind.LIVE_MIGRATION: LiveMigrate,
     TaskKind.QUICK_MIGRATION: QuickMigrate,
     TaskKind.MOVE: MoveVm,
 }
+
+_Check = Callable[[Migration], tuple[Problem, ...]]
 
 Plan = tuple[tuple[Phase | None, str, str, float], ...]
 """Phase, number, title and weight. Copying occurs twice, the second time for changed memory."""
@@ -93,6 +96,8 @@ class PlannedMigration(msgspec.Struct, frozen=True):
     vm: VmId
     request: Migration | None
     problems: tuple[Problem, ...]
+    leader: VmId | None = None
+    """The VM whose migration takes this one along. Its own request isn't sent then."""
 
     @property
     def is_blocked(self) -> bool:
@@ -125,47 +130,76 @@ def plan(choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float
 
 
 def planning(
-    choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float], earlier: Iterable[PlannedMigration] = ()
+    choices: MigrationChoices,
+    cluster: Cluster,
+    shares: dict[NodeId, float],
+    earlier: Iterable[PlannedMigration] = (),
+    refused: Mapping[Request, tuple[Problem, ...]] | None = None,
 ) -> Iterator[PlannedMigration | None]:
     """Plan with one check per step.
 
-    Yields a VM's plan, or None after a node that can't host it. The cluster of the first step is used throughout. A VM
-    keeps its target of an `earlier` plan while that can host it, so that a varying load doesn't start the forecast
-    again and again.
+    Yields a VM's plan, or None after a check. The cluster of the first step is used throughout. A VM keeps its
+    target of an `earlier` plan while that can host it, so that a varying load doesn't start the forecast again and
+    again. `refused` has the requests that a forecast couldn't make, with their problems.
     """
     earlier_targets = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
-    several = len(choices.vms) > 1
-    world = cluster.fork() if several else cluster
+    if len(choices.vms) == 1:
+        (vm,) = choices.vms
+        yield from _planned(choices, cluster, lambda move: move.check(cluster), vm, shares, earlier_targets.get(vm))
+        return
+    bookings = MigrationBookings(cluster)
+
+    def check(request: Migration) -> tuple[Problem, ...]:
+        return (refused or {}).get(request) or bookings.check(request)
+
+    plans = []
     for vm in choices.vms:
-        for move in _planned(choices, world, vm, shares, earlier_targets.get(vm)):
-            if several and move is not None and move.request is not None and not move.is_blocked:
-                world.put(msgspec.structs.replace(world.vms[vm], owner=move.request.to))
+        if vm in bookings.leaders:
+            plans.append(PlannedMigration(vm, None, ()))
+            continue
+        for move in _planned(choices, bookings.arrived, check, vm, shares, earlier_targets.get(vm)):
+            if move is not None:
+                plans.append(move)
+                if move.request is not None and not move.is_blocked:
+                    bookings.book(move.request)
+            yield None
+    # A VM that can't migrate by itself may still be taken along by a later one.
+    for move in plans:
+        leader = bookings.leaders.get(move.vm)
+        if leader is not None and move.is_blocked:
+            yield PlannedMigration(move.vm, request_for(choices, move.vm, leader.to), (), leader.vm)
+        else:
             yield move
 
 
 def _planned(
-    choices: MigrationChoices, world: Cluster, vm: VmId, shares: dict[NodeId, float], earlier_target: NodeId | None
+    choices: MigrationChoices,
+    world: Cluster,
+    check: _Check,
+    vm: VmId,
+    shares: dict[NodeId, float],
+    earlier_target: NodeId | None,
 ) -> Iterator[PlannedMigration | None]:
     if vm not in world.vms:
         gone = Problem("no-such-vm", tr("This virtual machine is no longer in the cluster."), tr("Close the dialog."))
         yield PlannedMigration(vm, None, (gone,))
     elif choices.target is not None:
         request = request_for(choices, vm, choices.target)
-        yield PlannedMigration(vm, request, request.check(world))
+        yield PlannedMigration(vm, request, check(request))
     else:
         ranked = _ranked(world, vm, shares)
         earlier_first = sorted(ranked, key=lambda node: node != earlier_target)
-        yield from _planned_to_best(choices, world, vm, earlier_first)
+        yield from _planned_to_best(choices, world, check, vm, earlier_first)
 
 
 def _planned_to_best(
-    choices: MigrationChoices, world: Cluster, vm: VmId, nodes: list[NodeId]
+    choices: MigrationChoices, world: Cluster, check: _Check, vm: VmId, nodes: list[NodeId]
 ) -> Iterator[PlannedMigration | None]:
     """Return the first of these nodes without errors. Others aren't checked."""
     obstacles: list[tuple[Problem, ...]] = []
     for node in nodes:
         request = request_for(choices, vm, node)
-        problems = request.check(world)
+        problems = check(request)
         refusals = blockers(problems)
         if not refusals:
             yield PlannedMigration(vm, request, problems)
@@ -189,10 +223,19 @@ def _ranked(world: Cluster, vm: VmId, shares: dict[NodeId, float]) -> list[NodeI
 
 
 def suits(choices: MigrationChoices, cluster: Cluster, node: NodeId) -> Iterator[bool]:
-    """Return for each VM whether it could migrate to the node on its own."""
+    """Return for each VM of another node whether it could migrate to the node, together with the earlier ones."""
+    bookings = MigrationBookings(cluster)
     for vm in choices.vms:
-        if vm in cluster.vms and cluster.vms[vm].owner != node:
-            yield not blockers(request_for(choices, vm, node).check(cluster))
+        if vm not in cluster.vms or cluster.vms[vm].owner == node:
+            continue
+        request = request_for(choices, vm, node)
+        if vm in bookings.leaders:
+            yield True
+        elif bookings.accepts(request):
+            bookings.book(request)
+            yield True
+        else:
+            yield False
 
 
 def possible_kind(cluster: Cluster, vms: tuple[VmId, ...], wanted: TaskKind) -> TaskKind:

@@ -139,6 +139,8 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     """With fewer, a long preview is ready sooner. Its points are then some of the usual ones."""
     has_measured_demands: bool = False
     """Whether the first requests only hold guests at their measured demand. Afterward then judges their whole load."""
+    taken_along: tuple[VmId, ...] = ()
+    """The VMs that the requests migrate without naming them. Their tasks are followed to their end too."""
 
 
 class Preview(msgspec.Struct, frozen=True, eq=False):
@@ -178,6 +180,8 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     """The load of each SAN whose `SanTraffic` was asked for."""
     routes: RouteSeries = RouteSeries()
     """The route of the job at each point, if its `TaskTraffic` was asked for."""
+    refused_request: Request | None = None
+    """The request that the `refusals` are about."""
 
 
 _SINGLE_COLUMNS: dict[str, Callable[[World], Column]] = {
@@ -353,7 +357,8 @@ def preview(
         snapshots = forecast_snapshot_request(fork, question.requests[0], clock)
     refusals = trial.carry_out()
     if refusals is not None:
-        return _refused(trial.asked_ns, refusals, question.metrics)
+        refused = _refused(trial.asked_ns, refusals, question.metrics)
+        return msgspec.structs.replace(refused, refused_request=trial.refused_request)
     duration_seconds = trial.job.duration_seconds
     worsening = trial.find_consequences()
     if duration_seconds is not None:
@@ -463,6 +468,7 @@ class _RecordedTrial:
         self, fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
     ) -> None:
         self.asked_ns = fork.now_ns
+        self.refused_request: Request | None = None
         self._fork = fork
         self._question = question
         self._pause = pause
@@ -568,6 +574,7 @@ class _RecordedTrial:
         for request in requests:
             outcome = self.job.apply(request)
             if not outcome.accepted:
+                self.refused_request = request
                 return outcome.problems
         return None
 
@@ -578,6 +585,8 @@ class _RecordedTrial:
         if vm is not None and vm.task in cluster.tasks:
             self._recording.migration = cluster.tasks[vm.task]
             self.job.begun.add(vm.task)
+        companions = (cluster.vms[other] for other in self._question.taken_along if other in cluster.vms)
+        self.job.begun.update(other.task for other in companions if other.task is not None)
 
     def _is_late(self) -> bool:
         self._pause()

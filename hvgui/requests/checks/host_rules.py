@@ -157,6 +157,20 @@ def affinity_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, alone
     return None
 
 
+def affinity_companions(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> list[VmId]:
+    """Return the running VMs that must follow a VM from its node or fault domain."""
+    if not cluster.affinity.rules:
+        return []
+    domains = fault_domains(cluster)
+    by_node = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)
+    by_domain = cluster.affinity.of(vm.id, AffinityKind.SAME_FAULT_DOMAIN)
+    companions = [other for other in by_node if other in cluster.vms and cluster.vms[other].owner == vm.owner]
+    if domains[to] != domains[vm.owner]:
+        there = (other for other in by_domain if other in cluster.vms and other not in companions)
+        companions += [other for other in there if domains[cluster.vms[other].owner] == domains[vm.owner]]
+    return [other for other in companions if cluster.vms[other].state.holds_memory and cluster.vms[other].task is None]
+
+
 def soft_conflicts(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> list[Conflict]:
     """Return the soft affinity rules that the VM would break on the node. The cluster avoids that if it can."""
     conflicts = (_rule_conflict(cluster, rule, vm, to, alone=True) for rule in cluster.affinity.soft_rules_of(vm.id))

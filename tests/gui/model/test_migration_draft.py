@@ -47,7 +47,7 @@ def test_best_target_stays_while_the_load_varies() -> None:
     draft, cluster, busy = MigrationChoices(LIVE, (VmId(0), VmId(1)), queue=True), cluster_of(2), {NodeId(1): 0.9}
     first = plan(draft, cluster, {})
     assert plan(draft, cluster, busy) != first
-    assert tuple(planning(draft, cluster, busy, first)) == first
+    assert tuple(filter(None, planning(draft, cluster, busy, first))) == first
 
 
 def test_vm_that_no_longer_fits_after_the_others_is_named() -> None:

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.failover import AffinityKind, AffinityRule
-from hvgui.cluster.rules.fault_domains import fault_domains
+from hvgui.cluster.records.failover import AffinityRule
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state.agenda import HANDLERS, handles
 from hvgui.engine.state.procedure import keep
+from hvgui.requests.checks.host_rules import affinity_companions
 from hvgui.requests.checks.maintenance_checks import is_protected
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -44,17 +44,7 @@ def can_follow(world: World, request: LiveMigrate) -> bool:
 
 
 def _companions(world: World, request: LiveMigrate | QuickMigrate | MoveVm) -> list[VmId]:
-    """Return the running VMs that must follow the VM from its node or fault domain."""
-    cluster = world.cluster
-    vm = cluster.vms[request.vm]
-    domains = fault_domains(cluster)
-    by_node = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)
-    by_domain = cluster.affinity.of(vm.id, AffinityKind.SAME_FAULT_DOMAIN)
-    companions = [other for other in by_node if other in cluster.vms and cluster.vms[other].owner == vm.owner]
-    if domains[request.to] != domains[vm.owner]:
-        there = (other for other in by_domain if other in cluster.vms and other not in companions)
-        companions += [other for other in there if domains[cluster.vms[other].owner] == domains[vm.owner]]
-    return [other for other in companions if cluster.vms[other].state.holds_memory and cluster.vms[other].task is None]
+    return affinity_companions(world.cluster, world.cluster.vms[request.vm], request.to)
 
 
 def _move_companion(world: World, other: VmId, request: LiveMigrate | QuickMigrate | MoveVm) -> None:

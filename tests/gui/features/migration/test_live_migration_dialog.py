@@ -516,7 +516,7 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     dialog = dialogs_of(msgspec.structs.replace(record, vms=(there, record.vms[1]))).open(vms=2, target=1)
     assert dialog.page.list is not None
     assert dialog.page.list.rows()[0].status == "Already there"
-    assert (dialog.buttons.main.text(), _answer(dialog)[1]) == ("&Migrate", "muted")
+    assert (dialog.buttons.main.text(), _answer(dialog)[1]) == ("&Migrate 1 of 2", "muted")
     assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 
 
@@ -627,4 +627,4 @@ def test_node_does_not_suit_vms_that_only_fit_one_by_one(
     targets = dialogs_of(small_record(vms, nodes=3)).open(vms=2).page.form.targets
     qtbot.waitUntil(lambda: any(row.note for row in targets.rows))
     notes = {row.name: row.note for row in targets.rows}
-    assert (notes["NODE2"], notes["NODE3"]) == ("Together, the VMs need 16 GB", "Suits 2 of the 2 VMs")
+    assert (notes["NODE2"], notes["NODE3"]) == ("Suits 1 of the 2 VMs", "Suits 2 of the 2 VMs")

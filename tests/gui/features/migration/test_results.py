@@ -16,7 +16,13 @@ from hvgui.gui.features.migration.migrate.figures import (
     judged_on,
     span_text,
 )
-from hvgui.gui.features.migration.migrate.sentences import brief_after, brief_before, several_after, several_before
+from hvgui.gui.features.migration.migrate.sentences import (
+    Headcount,
+    brief_after,
+    brief_before,
+    several_after,
+    several_before,
+)
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.lab.messages.frames import Span
 from hvgui.requests.core.problems import warning
@@ -102,15 +108,15 @@ def test_loss_is_never_good_even_when_it_was_forecast(loss: dict[str, object]) -
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, **loss))
     assert brief_before(judged_on(Cluster(streaming_record()), None, task), LIVE, "VM", "N").rating.value == "warning"
     assert brief_after(task, "VM", "N").rating.value == "warning"
-    assert several_after((fine, task), 2, str).rating.value == "warning"
-    assert several_after((fine, fine), 2, str).rating.value == "good"
-    assert several_after((fine, fine), 3, str).rating.value == "warning"
+    assert several_after((fine, task), Headcount(2, 2), str).rating.value == "warning"
+    assert several_after((fine, fine), Headcount(2, 2), str).rating.value == "good"
+    assert several_after((fine, fine), Headcount(3, 2), str).rating.value == "warning"
 
 
 def test_clients_do_not_notice_a_short_pause_at_the_limit_of_passes() -> None:
     fine = Script(live_task()).ended_task()
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, converged=False))
-    for brief in (brief_after(task, "VM", "N"), several_after((fine, task), 2, str)):
+    for brief in (brief_after(task, "VM", "N"), several_after((fine, task), Headcount(2, 2), str)):
         assert brief.rating.value == "good"
         assert "Clients didn't notice" in brief.text
 
@@ -163,5 +169,5 @@ def test_failed_migration_has_nothing_to_compare() -> None:
 
 def test_vms_that_are_on_the_target_already_are_counted() -> None:
     task = msgspec.structs.replace(live_task(), state=TaskState.SUCCEEDED)
-    brief = several_before((task,), 1, NO_HARM, already_there_count=2)
+    brief = several_before((task,), Headcount(3, 1, already_there=2), NO_HARM)
     assert brief.outcome == "1 of 3 VMs will move. 2 are already on that node."

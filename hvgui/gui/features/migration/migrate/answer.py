@@ -169,21 +169,19 @@ def _forecast_of_several(job: MigrateJob) -> Brief:
     if job.draft.is_checking or job.forecast.is_coming:
         return Brief(tr("Calculating the forecast for {whole} VMs...", whole=job.due_count), code=PENDING)
     tasks = tuple(job.expected_tasks.values())
-    count = len(job.draft.requests)
-    if len(tasks) >= count:
+    headcount = sentences.Headcount(len(job.vms), job.moving_count, job.draft.already_there_count)
+    if all(request.vm in job.expected_tasks for request in job.draft.requests):
         return sentences.several_before(
             tasks,
-            job.due_count,
+            headcount,
             harm_of_moves(job.cluster, tasks),
             knows_clients=job.backend.is_simulated,
             is_real=is_imported(job.cluster),
             time_range=job.time_range,
             steady=job.steady,
-            already_there_count=job.draft.already_there_count,
         )
-    sentence = tr(
-        "{count} of {whole} VMs can start, but how long they take isn't known.", count=count, whole=job.due_count
-    )
+    template = "{count} of {whole} VMs can start, but how long they take isn't known."
+    sentence = tr(template, count=headcount.moving, whole=headcount.selected)
     if job.preview is not None and job.preview.refusals:
         return brief_of(sentence, Rating.UNKNOWN, remarks_of(blockers(job.preview.refusals), Assessment()))
     why = job.forecast.failure or tr("There are too many migrations to forecast them together.")
@@ -311,7 +309,8 @@ def _of_several_sent(job: MigrateJob) -> Brief:
     refusals = job.parts.refusals
     names = {part.vm: part.vm_name for part in job.parts}
     if job.phase.is_over:
-        return with_remarks(sentences.several_after(ended_tasks, job.due_count, names.__getitem__), refusals)
+        headcount = sentences.Headcount(len(job.vms), job.moved_count, job.draft.already_there_count)
+        return with_remarks(sentences.several_after(ended_tasks, headcount, names.__getitem__), refusals)
     # A remark for each Cancel would shift the lanes under the pointer.
     uncanceled = [task for task in ended_tasks if task.state is not TaskState.CANCELLED]
     troubles = sentences.troubles_so_far(uncanceled, names.__getitem__)

@@ -23,6 +23,8 @@ from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -45,6 +47,11 @@ class MigrateDraft(Draft):
         return sum(plan.is_there for plan in self.plans.values())
 
     @cached_property
+    def leaders(self) -> dict[VmId, VmId]:
+        """For each VM that moves without a request of its own, the VM that takes it along."""
+        return {plan.vm: plan.leader for plan in self.plans.values() if plan.leader is not None}
+
+    @cached_property
     def troubled_plans(self) -> list[PlannedMigration]:
         """The plans that have problems, the refused ones first."""
         troubled = [plan for plan in self.plans.values() if plan.problems]
@@ -55,7 +62,7 @@ class MigrateDraft(Draft):
         return vm in self.plans and self.plans[vm].is_blocked
 
     def request_for(self, vm: VmId) -> Migration | None:
-        """Return the request that is sent for a VM."""
+        """Return the request that migrates a VM."""
         if vm not in self.plans or self.is_blocked(vm):
             return None
         return self.plans[vm].request
@@ -64,7 +71,8 @@ class MigrateDraft(Draft):
         """Yield the best other nodes. VMs that each go to their own best node have no better one."""
         del question
         targets = {request.to for request in self.requests}
-        has_all_vms = len(self.requests) == len(self.plans) and all(vm in cluster.vms for vm in self.plans)
+        moving_count = len(self.requests) + len(self.leaders)
+        has_all_vms = moving_count == len(self.plans) and all(vm in cluster.vms for vm in self.plans)
         if len(targets) != 1 or not has_all_vms:
             return
         count = 0
@@ -88,11 +96,13 @@ class MigrationPlanner(QObject):
         super().__init__(parent)
         self._bridge = bridge
         self.draft = MigrateDraft(is_checking=True)
+        self._refused: dict[Request, tuple[Problem, ...]] = {}
         self._planning = Slices("plan migrations", self, steps=_CHECKS_PER_SLICE, delay_ms=_DELAY_MS)
 
     def plan_anew(self, choices: MigrationChoices) -> None:
         """Discard the draft, because the choices have changed. Nothing can be sent until there is a new one."""
         self._planning.stop()
+        self.forget_refusals()
         self._publish(MigrateDraft(kind=choices.kind, is_checking=True))
         self.refresh(choices)
 
@@ -100,6 +110,17 @@ class MigrationPlanner(QObject):
         """Check the same choices again. The draft stays in use meanwhile."""
         if not self._planning.is_busy:  # In a cluster that keeps changing, starting over would never finish.
             self._planning.begin(self._plan_each_vm(choices), at_once=len(choices.vms) <= FEW)
+
+    def leave_out(self, request: Request, problems: tuple[Problem, ...], choices: MigrationChoices) -> None:
+        """Plan without a request that the checks have accepted, but the forecast has refused."""
+        if request not in self._refused:
+            self._refused[request] = problems
+            self._planning.stop()
+            self.refresh(choices)
+
+    def forget_refusals(self) -> None:
+        """Give the requests that were left out another chance, because the cluster has changed."""
+        self._refused = {}
 
     def stop(self) -> None:
         """Keep the draft as it is."""
@@ -112,12 +133,13 @@ class MigrationPlanner(QObject):
         requests: list[Migration] = []
         if len(choices.vms) > FEW:
             open_gaps(cluster)  # The dialog needs them for the draft, and most of the work is cached.
-        for plan in planning(choices, cluster, cpu_shares(self._bridge.latest), self.draft.plans.values()):
+        shares = cpu_shares(self._bridge.latest)
+        for plan in planning(choices, cluster, shares, self.draft.plans.values(), self._refused):
             yield
             if plan is None:
                 continue
             plans[plan.vm] = plan
-            if plan.request is None or plan.is_there:
+            if plan.request is None or plan.is_there or plan.leader is not None:
                 continue
             checks.append(CheckedRequest(plan.request, plan.problems))
             if not plan.is_blocked:

@@ -69,6 +69,7 @@ class MigratePage(Page):
         else:
             cluster_view.refreshed.connect(self._on_refresh)
         job.bridge.world_replaced.connect(self.recheck)
+        job.forecast.changed.connect(self._heed_forecast)
         self._plan_anew()
 
     def _lay_out(self) -> None:
@@ -106,6 +107,15 @@ class MigratePage(Page):
         if not self._is_resting:
             self.planner.plan_anew(self.form.choices)
 
+    def _heed_forecast(self) -> None:
+        """Only the engine knows all that the migrations of several VMs do to each other."""
+        job = self._job
+        preview = job.forecast.preview
+        if self._is_resting or not job.is_for_several or preview is None or not job.forecast.is_current:
+            return
+        if preview.refused_request is not None:
+            self.planner.leave_out(preview.refused_request, preview.refusals, self.form.choices)
+
     def _on_any_change(self) -> None:
         self._on_refresh(Refresh(is_change=True))
 
@@ -121,6 +131,8 @@ class MigratePage(Page):
         """Check the requests again. Rate the nodes too, unless only loads have drifted, and without consequence."""
         bridge = self._job.bridge
         codes_before = self._problem_codes()
+        if self._has_changed:
+            self.planner.forget_refusals()
         self.planner.refresh(self.form.choices)
         is_rating_old = is_drift_due(bridge.pace, bridge.time_ns - self._rated_ns, _RATING_SECONDS)
         is_rating_old = is_rating_old or self.form.shows_old_memory
@@ -141,6 +153,7 @@ class MigratePage(Page):
         """Rate the targets and check the requests in the cluster as it is now."""
         if not self._is_resting:
             self.form.refresh()
+            self.planner.forget_refusals()
             self.planner.refresh(self.form.choices)
 
     def stop_work(self) -> None:
@@ -162,6 +175,8 @@ class MigratePage(Page):
         job = self._job
         if self.list is None:
             return []
+        if job.phase is JobPhase.DRAFTING:
+            self.form.show_count_of_target(None if job.draft.is_checking else job.moving_count)
         moves = moves_of(job, self._names)
         self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
         if job.shown_vm == self._proposed_vm:

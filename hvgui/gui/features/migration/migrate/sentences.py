@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -207,10 +208,18 @@ def _past_losses(result: MigrationResult, kind: TaskKind, pass_rule: PassRule, *
 # Several VMs
 
 
-class _Tally:
-    """The migrations of `count` VMs that have ended, in a forecast or in the lab."""
+class Headcount(NamedTuple):
+    """How many of the selected VMs move, or have moved."""
 
-    def __init__(self, tasks: Sequence[Task], count: int, name_of: Callable[[VmId], str]) -> None:
+    selected: int
+    moving: int
+    already_there: int = 0
+
+
+class _Tally:
+    """The migrations that have ended, in a forecast or in the lab."""
+
+    def __init__(self, tasks: Sequence[Task], name_of: Callable[[VmId], str]) -> None:
         self.moved = [task for task in tasks if task.state is TaskState.SUCCEEDED]
         self.stayed = [task for task in tasks if task.state is not TaskState.SUCCEEDED]
         self.noticed = sorted(filter(is_noticed, self.moved), key=_blackout_seconds, reverse=True)
@@ -221,8 +230,6 @@ class _Tally:
         self.values = {
             "vms": first_names([name_of(task.vm) for task in self.noticed]),
             "blackout": format_seconds(self.longest_seconds),
-            "moved": len(self.moved),
-            "count": count,
         }
 
 
@@ -234,24 +241,23 @@ def _blackout_seconds(task: Task) -> float:
 
 def several_before(
     tasks: Sequence[Task],
-    count: int,
+    headcount: Headcount,
     harm: Harm,
     *,
     knows_clients: bool = True,
     is_real: bool = False,
     time_range: TimeRange | None = None,
     steady: SteadyTimes | None = None,
-    already_there_count: int = 0,
 ) -> Brief:
-    """Summarize the forecast for `count` VMs. Its caller adds the caveats of the `harm`."""
-    tally = _Tally(tasks, count, str)
+    """Summarize the forecast for several VMs. Its caller adds the caveats of the `harm`."""
+    tally = _Tally(tasks, str)
     failures = [Remark(rating_of(task), will_fail(task.message)) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
-    outcome = tr("{moved} of {count} VMs will move.", moved=len(tally.moved), count=count + already_there_count)
-    if already_there_count:
+    outcome = tr("{moved} of {count} VMs will move.", moved=headcount.moving, count=headcount.selected)
+    if headcount.already_there:
         words = ("{count} is already on that node.", "{count} are already on that node.")
-        outcome = f"{outcome} {counted(already_there_count, *words)}"
+        outcome = f"{outcome} {counted(headcount.already_there, *words)}"
     longest_seconds = tally.longest_seconds
     if steady is not None and not is_real:
         longest_seconds = max(steady.hold_blackout(task.vm, _blackout_seconds(task)) for task in tally.moved)
@@ -265,7 +271,7 @@ def several_before(
 
 def troubles_so_far(tasks: Sequence[Task], name_of: Callable[[VmId], str]) -> list[Remark]:
     """Return whose clients have noticed, and which migrations have failed or were canceled."""
-    tally = _Tally(tasks, len(tasks), name_of)
+    tally = _Tally(tasks, name_of)
     canceled = [task for task in tally.stayed if task.state is TaskState.CANCELLED]
     failed = [task for task in tally.stayed if task.state is not TaskState.CANCELLED]
     troubles = [Remark(rating_of(task), _how_it_ended(task)) for task in failed]
@@ -279,17 +285,18 @@ def troubles_so_far(tasks: Sequence[Task], name_of: Callable[[VmId], str]) -> li
     return troubles
 
 
-def several_after(tasks: Sequence[Task], count: int, name_of: Callable[[VmId], str]) -> Brief:
-    """Summarize what happened to `count` VMs. Those without a task never started."""
-    tally = _Tally(tasks, count, name_of)
+def several_after(tasks: Sequence[Task], headcount: Headcount, name_of: Callable[[VmId], str]) -> Brief:
+    """Summarize what happened to several VMs. Those without a task never started."""
+    tally = _Tally(tasks, name_of)
     troubles = troubles_so_far(tasks, name_of)
-    if unstarted := count - len(tasks):
+    due_count = headcount.selected - headcount.already_there
+    if unstarted := due_count - headcount.moving - len(tally.stayed):
         sentence = counted(unstarted, "{count} VM couldn't be migrated.", "{count} VMs couldn't be migrated.")
         troubles.append(Remark(Rating.WARNING, sentence))
     if not tally.moved:
         return brief_of(tr("No VM was migrated."), NEUTRAL, troubles)
-    headline = tr("{moved} of {count} VMs moved", **tally.values)
-    if count == 1:  # The other selected VMs were on the target already.
+    headline = tr("{moved} of {count} VMs moved", moved=headcount.moving, count=due_count)
+    if due_count == 1:  # The other selected VMs were on the target already.
         headline = tr("{vm} moved", vm=name_of(tally.moved[0].vm))
     blackout = blackout_figure(str(tally.values["blackout"]), _LONGEST, is_noticed=bool(tally.noticed))
     figures = (whole_time(tally.seconds), blackout)

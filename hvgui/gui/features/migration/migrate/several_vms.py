@@ -14,6 +14,7 @@ from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.migration import PlannedMigration
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import blockers
 
 _ENDS_OF_STEPS = {
     JobPhase.DONE: ("Done", Rating.GOOD),
@@ -37,26 +38,31 @@ def moves_of(job: MigrateJob, names: Mapping[VmId, str]) -> list[VmMove]:
         if plan is None:
             move.status = checking
         else:
-            _add_plan(move, plan)
+            _add_plan(move, plan, names)
         if is_sent and (part := job.part_of(vm)) is not None:
             _add_part(move, part)
         moves.append(move)
     return moves
 
 
-def _add_plan(move: VmMove, plan: PlannedMigration) -> None:
+def _add_plan(move: VmMove, plan: PlannedMigration, names: Mapping[VmId, str]) -> None:
     if plan.request is not None:
         move.target = plan.request.to
     if plan.is_there:
         move.status = Remark(Rating.UNKNOWN, tr("Already there"))
         move.size_bytes = 0
+    elif plan.leader is not None:
+        move.note = tr("{vm} takes it along.", vm=names[plan.leader])
+        if move.expected is None:  # A VM that is off has no migration of its own.
+            move.status = Remark(Rating.UNKNOWN, tr("Goes along"))
     elif plan.problems:
-        move.note = plan.problems[0].message
+        move.note = (blockers(plan.problems) or plan.problems)[0].message
         if plan.is_blocked:
             move.status = Remark(Rating.BAD, tr("Can't migrate"))
 
 
 def _add_part(move: VmMove, part: JobPart) -> None:
+    move.status = None
     move.task = part.task
     move.progress = part.progress
     if part.refusal:

@@ -120,7 +120,7 @@ def _lead(left: Left, other: Left) -> float:
 
 
 def note_for_several(fit_count: int, there_count: int, count: int) -> str:
-    """Return the line below a node, for several VMs, each of which is judged on its own."""
+    """Return the line below a node, for several VMs that go there together."""
     if there_count == count:
         return tr("All of them are already there")
     suits = tr("Suits {fit} of the {count} VMs", fit=fit_count, count=count)

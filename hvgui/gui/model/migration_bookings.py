@@ -1,0 +1,102 @@
+"""What the earlier migrations of a job take from the later ones. All of them are sent at once."""
+
+from __future__ import annotations
+
+from itertools import count
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.host_rules import affinity_companions
+from hvgui.requests.checks.migration_checks import neighbours
+from hvgui.requests.core.lack_of_room import LackOfMemory
+from hvgui.requests.core.problems import Problem, blockers, vm_names
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+
+Migration = LiveMigrate | QuickMigrate | MoveVm
+
+
+class MigrationBookings:
+    """Two copies of a cluster. A further migration has to be possible in both."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.arrived = cluster.fork()
+        """Each booked VM is on its target."""
+        self._under_way = cluster.fork()
+        """Each booked VM still has its memory on its old node, and has reserved it on its target."""
+        self._task_ids = count(max(cluster.tasks, default=0) + 1)
+        self.leaders: dict[VmId, Migration] = {}
+        """For each VM that the cluster moves unasked, the migration that takes it along."""
+
+    def check(self, request: Migration) -> tuple[Problem, ...]:
+        """Return the problems of a migration that is sent together with the booked ones."""
+        problems = request.check(self.arrived)
+        if blockers(problems):
+            return problems
+        refusals = _refusals(request, self._under_way)
+        return (*map(self._with_advice_to_wait, refusals), *problems)
+
+    def accepts(self, request: Migration) -> bool:
+        """Return whether `check` has no blockers, without the time that its warnings take."""
+        return not _refusals(request, self.arrived) and not _refusals(request, self._under_way)
+
+    def _with_advice_to_wait(self, refusal: Problem) -> Problem:
+        if not isinstance(refusal, LackOfMemory):
+            return refusal
+        tasks = self._under_way.tasks_on(refusal.node)
+        leaving = [task.vm for task in tasks if task.source == refusal.node != task.target]
+        if not leaving:
+            return refusal
+        remedy = tr("It fits after the migration of {vms}, so migrate it then.", vms=vm_names(self._under_way, leaving))
+        return replace(refusal, remedy=remedy)
+
+    def book(self, request: Migration) -> None:
+        """Count a migration that will be sent, and the VMs that it takes along."""
+        vm = self.arrived.vms[request.vm]
+        on_same_lun = neighbours(self.arrived, vm)
+        by_rule = [] if request.ignore_affinity_rules else affinity_companions(self.arrived, vm, request.to)
+        if isinstance(request, MoveVm):
+            self._book_move(vm, request.to)
+        elif isinstance(request, LiveMigrate):
+            self._book(vm, request.to, TaskKind.LIVE_MIGRATION, may_wait=request.queue)
+        else:
+            self._book(vm, request.to, TaskKind.QUICK_MIGRATION)
+        for other in on_same_lun:
+            self._book(other, request.to, TaskKind.QUICK_MIGRATION)
+            self.leaders[other.id] = request
+        for companion in by_rule:
+            if companion not in self.leaders:
+                self._book_companion(companion, request)
+
+    def _book_companion(self, vm: VmId, leader: Migration) -> None:
+        """A VM that can't follow stays where it is, whatever its rule says."""
+        live = LiveMigrate(vm, leader.to, queue=True)
+        if live.obstacles(self._under_way) and QuickMigrate(vm, leader.to).obstacles(self._under_way):
+            return
+        self._book(self.arrived.vms[vm], leader.to, TaskKind.LIVE_MIGRATION)
+        self.leaders[vm] = leader
+
+    def _book_move(self, vm: VirtualMachine, to: NodeId) -> None:
+        if vm.state in (VmState.RUNNING, VmState.CRITICAL):
+            # It boots there, however far its balloon has shrunk it.
+            vm = replace(vm, assigned_bytes=vm.memory.settings.startup_bytes, surplus=None)
+        self._book(vm, to, TaskKind.MOVE)
+
+    def _book(self, vm: VirtualMachine, to: NodeId, kind: TaskKind, *, may_wait: bool = False) -> None:
+        """A migration in the queue reserves its memory too, because it fails if that is gone when its turn comes."""
+        state = TaskState.QUEUED if may_wait else TaskState.RUNNING
+        task_id = TaskId(next(self._task_ids))
+        task = Task(task_id, kind, vm.id, vm.owner, to, state, Phase.SETUP, 0, reserved_bytes=vm.assigned_bytes)
+        self._under_way.put(task)
+        self._under_way.put(replace(self._under_way.vms[vm.id], task=task_id))
+        self.arrived.put(replace(vm, owner=to))
+
+
+def _refusals(request: Migration, cluster: Cluster) -> tuple[Problem, ...]:
+    """Obstacles are quicker to find, but those that rest on a guess refuse nothing."""
+    return request.refusals(cluster) if request.obstacles(cluster) else ()
