@@ -6,6 +6,8 @@ import math
 from collections.abc import Hashable
 
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_forecast_seconds
+from hvgui.gui.style.translate import tr
 
 _TOLERATED_SHARE = 1 / 3
 
@@ -15,6 +17,11 @@ def round_forecast(seconds: float) -> float:
     if seconds >= 1:
         return seconds
     return float(f"{seconds:.1g}")
+
+
+def about_blackout(seconds: float) -> str:
+    """Format the forecast blackout of a live migration in a lab. It depends on the moment at which the job begins."""
+    return tr("about {time}", time=format_forecast_seconds(seconds))
 
 
 def round_outward(low_seconds: float, high_seconds: float) -> tuple[float, float]:

@@ -11,6 +11,7 @@ from PySide6.QtGui import QFocusEvent, QKeyEvent, QMouseEvent, QPainter, QRegion
 from PySide6.QtWidgets import QApplication, QScrollBar, QSizePolicy, QWidget
 
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in, vms_with_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -124,7 +125,8 @@ class LaneChart(PaintedGraph):
             rough = blackout_text(course.blackout_seconds, course.time_range(cluster), is_real=True)
             return tr("Blackout of {span}", span=rough.removeprefix("about "))
         seconds = self._job.steady.hold_blackout(move.vm, course.blackout_seconds)
-        return tr("{span} blackout", span=format_forecast_seconds(seconds))
+        template = "≈ {span} blackout" if course.kind is TaskKind.LIVE_MIGRATION else "{span} blackout"
+        return tr(template, span=format_forecast_seconds(seconds))
 
     def _work_out_lanes(self) -> None:
         """Texts cost most of a frame. While a job runs, only the bars change from one frame to the next."""

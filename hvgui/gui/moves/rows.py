@@ -25,7 +25,7 @@ from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, TASK_STATES
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.steady_times import SteadyTimes
+from hvgui.gui.model.steady_times import SteadyTimes, about_blackout
 from hvgui.gui.moves.move import MoveCourse, VmMove
 from hvgui.gui.style.translate import tr
 
@@ -125,6 +125,8 @@ def _as_expected(row: MoveRow, vm: VmId, course: MoveCourse, cluster: Cluster, s
     if steady is not None and not is_imported(cluster):
         blackout_seconds = steady.hold_blackout(vm, blackout_seconds)
     blackout = blackout_text(blackout_seconds, time_range, is_real=is_imported(cluster))
+    if course.kind is TaskKind.LIVE_MIGRATION and not is_imported(cluster):
+        blackout = about_blackout(blackout_seconds).replace("about ", "≈ ")
     course = course.judged(cluster)
     if time_range is None:
         return _with_figures(row, course, format_seconds(course.seconds), blackout, cluster)
@@ -153,9 +155,9 @@ def _as_ended(
         rating = Rating.BAD if task.state is TaskState.FAILED else Rating.WARNING
         return row._replace(status=tr(TASK_STATES[task.state]), rating=rating, note=task.message)
     row = row._replace(status=tr("Moved"), rating=Rating.GOOD)
-    if knows_clients:
+    if knows_clients and course.blackout_seconds:  # A VM that is off has none, and no clients.
         row = row._replace(status=tr("Not noticed"))
-    elif expected is not None:
+    elif expected is not None and not knows_clients:
         row = row._replace(status=tr("Moved, forecast {span}", span=format_seconds(expected.seconds)))
     blackout = format_seconds(course.blackout_seconds or 0.0)
     duration = marked(format_seconds(course.seconds), is_move_assumed(cluster, task))

@@ -332,7 +332,7 @@ def test_working_set_that_outruns_the_link_is_forecast_with_its_blackout(
     dialog = room.open()
     room.forecast(dialog)
     assert _verdict(dialog).startswith("Clients will notice")
-    assert dialog.answer.brief.figures[-1].value.startswith("9")
+    assert dialog.answer.brief.figures[-1].value.startswith("≈ 9")
     assert dialog.buttons.main.isEnabled()
     room.go(dialog)
     assert _figure(dialog, "Blackout").inside
@@ -420,8 +420,14 @@ def test_several_vms_queue_and_each_gets_its_result(
     room.play(200.0)
     room.until(lambda: dialog.job.phase.is_over)
     after = _as_forecast(_verdict(dialog))
-    assert after.splitlines() == ["3 of 3 VMs moved", "Clients didn't notice.", before.splitlines()[-1]]
-    assert [_as_forecast(row.figures) for row in dialog.page.list.rows()] == figures
+    assert after.splitlines() == [
+        "3 of 3 VMs moved",
+        "Clients didn't notice.",
+        before.splitlines()[-1].replace("≈ ", ""),
+    ]
+    assert [_as_forecast(row.figures) for row in dialog.page.list.rows()] == [
+        text.replace("≈ ", "") for text in figures
+    ]
     assert not room.bridge.cluster.vms_on(NodeId(0))
 
 

@@ -145,9 +145,9 @@ def test_forecast_of_the_form_is_that_of_the_experiment_after_use(qtbot, furnish
     assert ordinary.tasks == (experiment.task,)
     assert all(progress in ordinary.progress for progress in experiment.preview.progress)
     blackout_seconds = experiment.task.result.blackout_seconds
-    assert figures[1] == format_seconds(blackout_seconds), "a comparison keeps its digits"
+    assert figures[1] == f"≈ {format_seconds(blackout_seconds)}", "a comparison keeps its digits"
     rounded = format_seconds(round_forecast(blackout_seconds))
-    assert [figure.value for figure in dialog.answer.brief.figures] == [figures[0], rounded]
+    assert [figure.value for figure in dialog.answer.brief.figures] == [figures[0], f"≈ {rounded}"]
 
 
 @pytest.mark.thorough

@@ -78,7 +78,8 @@ def test_remedy_keeps_its_promise(qtbot, furnished, label):
     assert promised
     assert ("Over the network " in dialog.answer.outcome.text()) is label.startswith("Use network")
     button.click()
-    qtbot.waitUntil(lambda: dialog.answer.text.endswith(f", {promised.removesuffix('.')} blackout"))
+    figure = promised.removesuffix(".").replace("about ", "≈ ")
+    qtbot.waitUntil(lambda: dialog.answer.text.endswith(f", {figure} blackout"))
 
 
 @pytest.mark.thorough

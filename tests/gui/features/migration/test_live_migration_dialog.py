@@ -161,7 +161,7 @@ def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDi
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(1))
     figures = _figures(dialog)
     assert (figures["Passes"], figures["Connections"], figures["Video stall"]) == ("3", "none lost", "none")
-    said = "Clients won't notice; VM00 moves to NODE2; 43 s in all, 100 ms blackout."
+    said = "Clients won't notice; VM00 moves to NODE2; 43 s in all, ≈ 100 ms blackout."
     assert _spoken(dialog) == (said, "muted"), "N-1 capacity is still being checked"
     assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Blackout"]
     assert (
@@ -233,7 +233,7 @@ def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: Op
 def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))
-    assert _spoken(dialog)[0].startswith("Clients will notice; VM00 moves to NODE2; 43 s in all, 9.3 s blackout.")
+    assert _spoken(dialog)[0].startswith("Clients will notice; VM00 moves to NODE2; 43 s in all, ≈ 9.3 s blackout.")
     assert dialog.buttons.main.isEnabled()
 
 

@@ -41,15 +41,16 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
 @pytest.mark.parametrize(
     ("changes", "kind", "sentence", "tone"),
     [
-        ({}, LIVE, "Clients won't notice: 120 ms blackout", "good"),
+        ({}, LIVE, "Clients won't notice: ≈ 120 ms blackout", "good"),
+        ({"blackout_seconds": Span(0.4, 0.3, 1.5)}, LIVE, "Clients won't notice: 0.3 to 1.5 s blackout", "good"),
         (
             {"converges": False, "blackout_seconds": Span(9.3, 9.0, 9.6), "tasks": (OUTRUN_TASK,)},
             LIVE,
-            "Clients will notice: 9.3 s blackout\n"
+            "Clients will notice: ≈ 9.3 s blackout\n"
             "The blackout is long because the guest changes its memory faster than the passes can send it.",
             "warning",
         ),
-        ({"converges": False}, LIVE, "Clients won't notice: 120 ms blackout", "good"),
+        ({"converges": False}, LIVE, "Clients won't notice: ≈ 120 ms blackout", "good"),
         (
             {"connections_lost": 4, "blackout_seconds": Span(40.0, 40.0, 40.0)},
             QUICK,
@@ -171,3 +172,13 @@ def test_vms_that_are_on_the_target_already_are_counted() -> None:
     task = msgspec.structs.replace(live_task(), state=TaskState.SUCCEEDED)
     brief = several_before((task,), Headcount(3, 1, already_there=2), NO_HARM)
     assert brief.outcome == "1 of 3 VMs will move. 2 are already on that node."
+
+
+def test_vms_that_are_off_have_no_clients_and_no_blackout() -> None:
+    moved = Script(live_task()).ended_task()
+    result = msgspec.structs.replace(moved.result, blackout_seconds=0.0)
+    tasks = [msgspec.structs.replace(moved, kind=TaskKind.MOVE, result=result)] * 2
+    for brief in (several_before(tasks, Headcount(2, 2), NO_HARM), several_after(tasks, Headcount(2, 2), str)):
+        assert brief.rating.value == "good"
+        assert "lients" not in brief.text
+        assert [figure.label for figure in brief.figures] == ["in all"]

@@ -42,7 +42,7 @@ from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import PlannedMigration
-from hvgui.gui.model.steady_times import round_outward
+from hvgui.gui.model.steady_times import about_blackout, round_outward
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.step_list import ListedStep
 from hvgui.lab.messages.frames import Forecast, Span
@@ -151,7 +151,7 @@ def _forecast(job: MigrateJob) -> Brief:
         is_real=is_imported(job.cluster),
         is_counted=counts_clients(job.cluster, (job.shown_vm,)),
         limit=limit_text(job),
-        pass_rule=job.cluster.profile.pass_rule,
+        copying=sentences.Copying.of(job.cluster, job.shown_vm),
     )
 
 
@@ -225,7 +225,8 @@ def _with_effect_of_remedy(job: MigrateJob, brief: Brief) -> Brief:
     remedy = job.remedies.best
     if remedy is not None:
         template = "{circumstance}, the blackout would be {blackout}."
-        blackout = blackout_text(job.steady.hold("remedy", remedy.blackout_seconds), is_real=is_imported(job.cluster))
+        seconds = job.steady.hold("remedy", remedy.blackout_seconds)
+        blackout = blackout_text(seconds, is_real=True) if is_imported(job.cluster) else about_blackout(seconds)
         blackout = with_mark(blackout, job.cluster, job.cluster.vms[job.shown_vm], Input.VM_MEMORY)
         effect = tr(template, circumstance=remedy.circumstance, blackout=blackout)
     elif job.remedies.has_found_nothing and job.kind is TaskKind.LIVE_MIGRATION:
@@ -257,9 +258,9 @@ def _of_one_sent(job: MigrateJob) -> Brief:
         return Brief(tr("The migration of {vm} is being requested.", vm=part.vm_name))
     node = node_name(job.cluster, task.target)
     is_counted = counts_clients(job.cluster, (task.vm,))
-    pass_rule = job.cluster.profile.pass_rule
+    copying = sentences.Copying.of(job.cluster, task.vm)
     if job.phase.is_over:
-        brief = sentences.brief_after(task, part.vm_name, node, is_counted=is_counted, pass_rule=pass_rule)
+        brief = sentences.brief_after(task, part.vm_name, node, is_counted=is_counted, copying=copying)
         # A pass more or less is no news if nobody has noticed. The details have it.
         if brief.rating is not Rating.GOOD and any(figure.inside is False for figure in figures_of(job)):
             outside = tr("The result is outside the range of the forecast.")
@@ -272,7 +273,7 @@ def _of_one_sent(job: MigrateJob) -> Brief:
     now_ns = job.bridge.time_ns
     end_ns = job_clock_of(job.bridge).end_ns([task.id]) or scene.end_ns(now_ns) or now_ns
     forecast = _steady_blackout(job, judged_on(job.cluster, None, scene.expected))
-    brief = sentences.brief_during(task, forecast, part.vm_name, node, is_counted=is_counted, pass_rule=pass_rule)
+    brief = sentences.brief_during(task, forecast, part.vm_name, node, is_counted=is_counted, copying=copying)
     if forecast.result != "succeeded":
         return brief
     others = brief.figures

@@ -8,13 +8,20 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import PassRule
 from hvgui.cluster.results.brief import Brief, Figure, Remark, as_sentence, brief_of, extended
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import clients_brief, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.results.time_range import REAL_BLACKOUT_SECONDS, TimeRange, blackout_text, is_long_blackout
+from hvgui.cluster.results.time_range import (
+    REAL_BLACKOUT_SECONDS,
+    TimeRange,
+    blackout_text,
+    format_time_range,
+    is_long_blackout,
+)
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.last_pass import ForcedStop, forced_stop_of
 from hvgui.cluster.values.assumed_marker import with_boot_mark
@@ -26,10 +33,10 @@ from hvgui.gui.model.labels.clients import were_lost_text
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import TASK_STATES, first_names
 from hvgui.gui.model.migration import SWITCHING_OVER
-from hvgui.gui.model.steady_times import SteadyTimes
+from hvgui.gui.model.steady_times import SteadyTimes, about_blackout
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.forecast_text import coming_losses, will_fail
-from hvgui.lab.messages.frames import Forecast
+from hvgui.lab.messages.frames import Forecast, Span
 
 WHERE_TIME_GOES = "Where the time goes"
 _FORCED_STOPS = {
@@ -37,9 +44,13 @@ _FORCED_STOPS = {
     "still shrink.",
     ForcedStop.KEPT_PACE: "The blackout is long because the guest changes its memory almost as fast as the passes "
     "can send it.",
+    ForcedStop.STALLED: "The blackout is long because the guest keeps changing its memory, so the passes stop "
+    "shrinking.",
     ForcedStop.OUTRUN: "The blackout is long because the guest changes its memory faster than the passes can send it.",
 }
-_USUAL_PASS_RULE = PassRule()
+_WIDE_SPAN = 1.5
+"""If a run of a forecast differs from the expected one by more than this factor, one number would mislead."""
+_ROUND_SECONDS = 10
 
 _LONGEST = "longest blackout"
 _STEP_HEADLINES = {
@@ -50,18 +61,45 @@ _STEP_HEADLINES = {
 }
 
 
+class Copying(NamedTuple):
+    """What decides when the passes of a VM's live migration end."""
+
+    pass_rule: PassRule = PassRule()
+    write_bytes_per_second: float = 0.0
+
+    @classmethod
+    def of(cls, cluster: Cluster, vm: VmId) -> Copying:
+        """Return that of a VM, which may have been deleted."""
+        regions = cluster.vms[vm].memory.regions if vm in cluster.vms else ()
+        return cls(cluster.profile.pass_rule, sum(region.write_bytes_per_second for region in regions))
+
+
+_USUAL_COPYING = Copying()
+
+
 def blackout_figure(text: str, label: str = "blackout", *, is_noticed: bool = False) -> Figure:
     """Return a blackout as a figure, which has no room for the word `about`."""
     return Figure(text.replace("about ", "≈ "), tr(label), Rating.WARNING if is_noticed else None)
 
 
 def forecast_blackout_text(
-    seconds: float, in_all_seconds: float, time_range: TimeRange | None, *, is_real: bool
+    seconds: float, in_all_seconds: float, time_range: TimeRange | None, *, is_real: bool, is_live: bool = False
 ) -> str:
     """Format a blackout. Beside an exact duration, a rough one has the same format, and isn't rounded beyond it."""
     if is_real and time_range is None and seconds >= REAL_BLACKOUT_SECONDS:
         return f"about {format_time_left(min(math.ceil(seconds), in_all_seconds))}"
+    if is_live and not is_real:
+        return about_blackout(seconds)
     return blackout_text(seconds, time_range, is_real=is_real)
+
+
+def _wide_range_text(span: Span | None) -> str:
+    """Return the range of a blackout whose runs are far from the expected one. Below a second, nobody would notice."""
+    if span is None or span.high < 1 or span.high / _WIDE_SPAN <= span.middle <= span.low * _WIDE_SPAN:
+        return ""
+    if span.high >= _ROUND_SECONDS:
+        return format_time_range(span.low, span.high)
+    return tr("{low} to {high} s", low=f"{span.low:.2g}", high=f"{span.high:.2g}")
 
 
 def with_remarks(brief: Brief, remarks: Iterable[Remark]) -> Brief:
@@ -94,7 +132,7 @@ def brief_before(
     is_real: bool = False,
     is_counted: bool = True,
     limit: str = "",
-    pass_rule: PassRule = _USUAL_PASS_RULE,
+    copying: Copying = _USUAL_COPYING,
 ) -> Brief:
     """Word the forecast's harm. Its caller adds the caveats. Nothing measures the clients of a followed cluster.
 
@@ -111,13 +149,18 @@ def brief_before(
     harm = forecast.harm.blackouts
     if not blackout_seconds and not harm.vms:
         return Brief(tr("{vm} moves to {node}", vm=vm, node=node), Rating.GOOD, figures=(time,))
-    blackout = forecast_blackout_text(blackout_seconds, in_all_seconds, forecast.time_range, is_real=is_real)
+    is_live = kind is TaskKind.LIVE_MIGRATION
+    blackout = forecast_blackout_text(
+        blackout_seconds, in_all_seconds, forecast.time_range, is_real=is_real, is_live=is_live
+    )
+    if not is_real:
+        blackout = _wide_range_text(forecast.blackout_seconds) or blackout
     answer = clients_brief(harm, is_real=is_real, knows_clients=knows_clients)
     losses = coming_losses(forecast, kind, is_counted=is_counted and knows_clients)
     # Passes that stay above the threshold are harmless as long as the blackout is short.
     if not forecast.converges and harm.vms and is_long_blackout(blackout_seconds):
         results = (task.result for task in forecast.tasks if task.kind is TaskKind.LIVE_MIGRATION)
-        losses += _why_blackout_is_long(next(results, None), pass_rule)
+        losses += _why_blackout_is_long(next(results, None), copying)
     label = with_boot_mark("blackout", kind is TaskKind.MOVE)
     return replace(
         answer,
@@ -127,12 +170,12 @@ def brief_before(
     )
 
 
-def _why_blackout_is_long(result: MigrationResult | None, pass_rule: PassRule) -> list[str]:
+def _why_blackout_is_long(result: MigrationResult | None, copying: Copying) -> list[str]:
     """Return the sentence on passes that were stopped by force, if they were."""
-    stop = None if result is None else forced_stop_of(result, pass_rule)
+    stop = None if result is None else forced_stop_of(result, copying.pass_rule, copying.write_bytes_per_second)
     if stop is None:
         return []
-    return [tr(_FORCED_STOPS[stop], count=pass_rule.max_passes)]
+    return [tr(_FORCED_STOPS[stop], count=copying.pass_rule.max_passes)]
 
 
 def step_headline(task: Task, vm: str, node: str) -> str:
@@ -149,9 +192,9 @@ def step_headline(task: Task, vm: str, node: str) -> str:
     return tr(template, vm=vm, node=node, number=task.pass_number)
 
 
-def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool, pass_rule: PassRule) -> Brief:
+def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool, copying: Copying) -> Brief:
     """Describe the present step, and whether clients will notice. Its only figure is the blackout."""
-    answer = brief_before(forecast, task.kind, vm, node, is_counted=is_counted, pass_rule=pass_rule)
+    answer = brief_before(forecast, task.kind, vm, node, is_counted=is_counted, copying=copying)
     if forecast.result != "succeeded":
         return answer
     step = step_headline(task, vm, node)
@@ -161,9 +204,7 @@ def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_count
     return Brief(step, Rating.IN_PROGRESS, outcome=as_sentence(answer.sentence) if figures else "", figures=figures)
 
 
-def brief_after(
-    task: Task, vm: str, node: str, *, is_counted: bool = True, pass_rule: PassRule = _USUAL_PASS_RULE
-) -> Brief:
+def brief_after(task: Task, vm: str, node: str, *, is_counted: bool = True, copying: Copying = _USUAL_COPYING) -> Brief:
     """Describe what happened."""
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:
@@ -178,7 +219,7 @@ def brief_after(
         outcome = f"{headline}."
         headline = tr("Clients noticed")
     answer = Brief(headline, rating_of(task), outcome=outcome, figures=tuple(figures))
-    answer = with_remarks(answer, _past_losses(result, task.kind, pass_rule, is_counted=is_counted))
+    answer = with_remarks(answer, _past_losses(result, task.kind, copying, is_counted=is_counted))
     if result.connections_lost:
         # That is worse than being noticed. A remark that adds their number stays.
         headline = tr("Clients lost their connections")
@@ -192,7 +233,7 @@ def _how_it_ended(task: Task) -> str:
     return f"{ending}."
 
 
-def _past_losses(result: MigrationResult, kind: TaskKind, pass_rule: PassRule, *, is_counted: bool) -> list[Remark]:
+def _past_losses(result: MigrationResult, kind: TaskKind, copying: Copying, *, is_counted: bool) -> list[Remark]:
     losses = []
     if lost := result.connections_lost:
         losses.append(were_lost_text(lost, is_counted=is_counted))
@@ -201,7 +242,7 @@ def _past_losses(result: MigrationResult, kind: TaskKind, pass_rule: PassRule, *
     elif result.streams_stalled:
         losses.append(tr("The video stalled for {length}.", length=format_seconds(result.stall_seconds)))
     if is_long_blackout(result.blackout_seconds):
-        losses += _why_blackout_is_long(result, pass_rule)
+        losses += _why_blackout_is_long(result, copying)
     return [Remark(Rating.WARNING, loss) for loss in losses]
 
 
@@ -258,10 +299,14 @@ def several_before(
     if headcount.already_there:
         words = ("{count} is already on that node.", "{count} are already on that node.")
         outcome = f"{outcome} {counted(headcount.already_there, *words)}"
+    if not tally.longest_seconds:  # They are all off, so they have no clients.
+        quiet = Brief(tr("Nothing is interrupted"), Rating.GOOD, outcome=outcome)
+        return with_remarks(replace(quiet, figures=(whole_time(tally.seconds, time_range),)), failures)
     longest_seconds = tally.longest_seconds
     if steady is not None and not is_real:
         longest_seconds = max(steady.hold_blackout(task.vm, _blackout_seconds(task)) for task in tally.moved)
-    blackout = forecast_blackout_text(longest_seconds, tally.seconds, time_range, is_real=is_real)
+    is_live = max(tally.moved, key=_blackout_seconds).kind is TaskKind.LIVE_MIGRATION
+    blackout = forecast_blackout_text(longest_seconds, tally.seconds, time_range, is_real=is_real, is_live=is_live)
     has_boot = any(task.kind is TaskKind.MOVE and _blackout_seconds(task) for task in tally.moved)
     label = with_boot_mark(_LONGEST, has_boot)
     figures = (whole_time(tally.seconds, time_range), blackout_figure(blackout, label, is_noticed=bool(harm.vms)))
@@ -298,8 +343,11 @@ def several_after(tasks: Sequence[Task], headcount: Headcount, name_of: Callable
     headline = tr("{moved} of {count} VMs moved", moved=headcount.moving, count=due_count)
     if due_count == 1:  # The other selected VMs were on the target already.
         headline = tr("{vm} moved", vm=name_of(tally.moved[0].vm))
-    blackout = blackout_figure(str(tally.values["blackout"]), _LONGEST, is_noticed=bool(tally.noticed))
-    figures = (whole_time(tally.seconds), blackout)
+    figures: tuple[Figure, ...] = (whole_time(tally.seconds),)
+    outcome = ""
+    if tally.longest_seconds:
+        figures += (blackout_figure(tally.values["blackout"], _LONGEST, is_noticed=bool(tally.noticed)),)
+        outcome = tr("Clients didn't notice.")
     if troubles:
         return brief_of(headline, NEUTRAL, troubles, figures=figures)
-    return Brief(headline, Rating.GOOD, outcome=tr("Clients didn't notice."), figures=figures)
+    return Brief(headline, Rating.GOOD, outcome=outcome, figures=figures)

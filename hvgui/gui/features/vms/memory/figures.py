@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vm_settings import CurveKind, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Detail, Figure, ScreenDetail
 from hvgui.cluster.rules.knowledge.assumed_figures import (
@@ -63,6 +63,10 @@ def large_figures(outlook: MemoryOutlook) -> Iterator[Figure]:
         sizes = _sizes_after_change(outlook)
         # The legend below has the present values under the usual names.
         demand = tr("needed")
+        if sizes is not None and _is_falling_for_good(outlook, sizes):
+            demand = tr("later demand")
+        elif sizes is not None:
+            sizes = sizes._replace(demand_bytes=_needed_bytes(outlook))
         free = tr("left on {node}", node=node_name)
     if sizes is None:
         return
@@ -74,6 +78,26 @@ def large_figures(outlook: MemoryOutlook) -> Iterator[Figure]:
     if node.is_up and not is_reserve_unknown(cluster, node):
         is_assumed = rests_on_stand_in(cluster, node, *MEMORY_IN_USE) or bool(doubt_on_free_memory(cluster, node.id))
         yield Figure(marked(format_bytes(max(0, sizes.free_bytes)), is_assumed), free)
+
+
+def _needed_bytes(outlook: MemoryOutlook) -> float:
+    """Return the guest's peak. Where its demand is a guess, only the forecast has one."""
+    vm = outlook.shown_vm
+    peak = outlook.find_peak(vm)
+    if peak is None or outlook.is_measured:
+        forecast_bytes = float(outlook.path_of(vm).demand_bytes.max())
+        return max(forecast_bytes, 0.0 if peak is None else peak.size_bytes)
+    return peak.size_bytes
+
+
+def _is_falling_for_good(outlook: MemoryOutlook, sizes: _Sizes) -> bool:
+    """Beside the memory at the end of such a fall, the present peak would look like a shortage."""
+    vm = outlook.shown_vm
+    demand = vm.load.memory
+    is_falling = demand.kind is CurveKind.RAMP and demand.swing < 0
+    return (
+        is_falling and not outlook.restarts(vm) and sizes.assigned_bytes < _needed_bytes(outlook) <= vm.assigned_bytes
+    )
 
 
 def _sizes_after_change(outlook: MemoryOutlook) -> _Sizes | None:
@@ -89,7 +113,7 @@ def _sizes_after_change(outlook: MemoryOutlook) -> _Sizes | None:
     later = path.last_record or outlook.as_drafted(vm)
     settings = later.memory.settings
     if not settings.dynamic:
-        return last if peak is None else last._replace(demand_bytes=peak.size_bytes)
+        return last
     lasting_bytes = find_lasting_demand(later)
     if lasting_bytes is not None and not outlook.restarts(vm):
         return _sizes_at_target(outlook, last._replace(demand_bytes=lasting_bytes), settings) or _held_back(path)

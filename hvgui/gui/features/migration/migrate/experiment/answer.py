@@ -51,6 +51,10 @@ _FORCED_STOPS = {
         "{vm} changes its memory almost as fast as the network copies it.",
         "{vm} changes its memory almost as fast as it's copied, and {cause}.",
     ),
+    ForcedStop.STALLED: (
+        "The passes stop shrinking, because {vm} keeps changing its memory.",
+        "The passes stop shrinking, because {vm} keeps changing its memory, and {cause}.",
+    ),
     ForcedStop.OUTRUN: (
         "{vm} changes its memory faster than the network copies it.",
         "{vm} changes its memory faster than it's copied, and {cause}.",
@@ -121,17 +125,19 @@ def _give_reason(vm: str, forecast: ExperimentForecast, result: MigrationResult,
     if notice is Notice.MAYBE:
         return tr("That depends on how fast the real cluster copies.")
     if notice is Notice.YES:
-        return _explain_long_blackout(vm, result, pass_rule, cause)
+        stop = forced_stop_of(result, pass_rule, forecast.trial.conditions.write_bytes_per_second)
+        return _explain_long_blackout(vm, result, stop, pass_rule, cause)
     if cause:
         return tr("A network faster than this wouldn't help: {cause}.", cause=cause)
     return tr("The blackout would be short.")
 
 
-def _explain_long_blackout(vm: str, result: MigrationResult, pass_rule: PassRule, cause: str) -> str:
+def _explain_long_blackout(
+    vm: str, result: MigrationResult, stop: ForcedStop | None, pass_rule: PassRule, cause: str
+) -> str:
     """`cause`: the clause on what limits the speed, if that isn't the network."""
     if not is_long_blackout(result.blackout_seconds):
         return tr("The blackout would be short, but clients could still be interrupted.")
-    stop = forced_stop_of(result, pass_rule)
     if stop is None:
         return tr("Even the last changes would take long to send.")
     by_network, by_other_cause = _FORCED_STOPS[stop]
@@ -149,7 +155,7 @@ def _list_figures(
     blackout_seconds = task.result.blackout_seconds
     if steady is not None and not is_real:
         blackout_seconds = steady.hold_blackout(task.vm, blackout_seconds)
-    blackout = forecast_blackout_text(blackout_seconds, seconds, forecast.time_range, is_real=is_real)
+    blackout = forecast_blackout_text(blackout_seconds, seconds, forecast.time_range, is_real=is_real, is_live=True)
     return whole_time(seconds, forecast.time_range), blackout_figure(blackout, is_noticed=bool(forecast.harm.vms))
 
 
