@@ -51,6 +51,16 @@ class MigrationScene:
     phase_seconds: dict[Phase, float] = field(default_factory=dict)
     """The start of each phase relative to the request, as far as previews have shown."""
 
+    @property
+    def has_guest(self) -> bool:
+        """Whether the VM runs, or has run until its migration stopped it. One that is off has no clients."""
+        task = self.task
+        if task is None or self.vm.state.holds_memory:
+            return self.vm.state.holds_memory
+        if task.result is not None:
+            return task.result.blackout_seconds > 0
+        return task.reserved_bytes > 0 or task.kind is not TaskKind.MOVE
+
     def asked_ns(self, now_ns: int) -> int:
         """When the request was made. Until then, the forecast begins now."""
         return now_ns if self.task is None else self.task.asked_ns
@@ -118,7 +128,7 @@ def _explanations(bridge: Bridge, scene: MigrationScene, series: MigrationSeries
             tr("Resumes {vm} and sends an ARP packet", **values),
         )
     if scene.kind is TaskKind.MOVE:
-        if series is not None and series.blackout is None and not scene.vm.state.holds_memory:
+        if not scene.has_guest:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
     switch = tr("The VM pauses, and the rest is sent")

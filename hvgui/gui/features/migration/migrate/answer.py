@@ -348,13 +348,14 @@ def figures_of(job: MigrateJob) -> tuple[ForecastComparison, ...]:
         return ()
     if forecast is not None and job.phase is JobPhase.DRAFTING and forecast.time_range is None:
         forecast = _steady_blackout(job, forecast)
+    scene = job.scene()
     has_video = vm.clients.video is not None and job.kind is not TaskKind.MOVE  # A move ends the stream.
     return compare(
         forecast,
         job.shown_task,
         job.kind,
         has_video=has_video,
-        knows_clients=job.backend.is_simulated,
+        knows_clients=job.backend.is_simulated and scene is not None and scene.has_guest,
         is_counted=counts_clients(job.cluster, (vm.id,)),
     )
 

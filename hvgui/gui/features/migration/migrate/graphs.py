@@ -82,7 +82,7 @@ class MigrationGraphs(MigrationCharts):
         """Draw the current state, and update `steps`. A refused migration has no passes, and shows its way."""
         cluster = self._bridge.cluster
         has_passes = scene.kind is TaskKind.LIVE_MIGRATION and not is_refused
-        self._fit_to(is_live=has_passes, has_video=scene.vm.clients.video is not None)
+        self._fit_to(is_live=has_passes, has_video=scene.vm.clients.video is not None and scene.has_guest)
         if scene.task is None:
             # A draft shows what leads up to now, and its axis must not jump when it is sent.
             self._past_share = _PAST_SHARE

@@ -6,7 +6,7 @@ from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -206,7 +206,7 @@ class MigratePage(Page):
                 widget.hide()
             return
         _show_text(self.subject, _whereabouts(self._job.cluster, scene))
-        has_video = scene.vm.clients.video is not None and _has_clients(scene)
+        has_video = scene.vm.clients.video is not None and scene.has_guest
         self._show_clients(scene, is_wanted=has_video)
         spare_pixels = self._pixels_below_form() - _MEMORY_BAR_PIXELS
         can_migrate = self._job.draft.request_for(scene.vm.id) is not None
@@ -247,7 +247,7 @@ class MigratePage(Page):
             widget.hide()
 
     def _show_clients(self, scene: MigrationScene, *, is_wanted: bool) -> None:
-        if is_wanted and self._job.backend.is_simulated and _has_clients(scene):
+        if is_wanted and self._job.backend.is_simulated and scene.has_guest:
             self.clients.show_scene(scene)
         else:
             self.clients.show_scene(None)
@@ -266,16 +266,6 @@ class MigratePage(Page):
         node = cluster.nodes[scene.target]
         title = tr("Memory of {node} after the migration", node=node.name)
         self.room.show_room(title, cluster, node, scene.vm, scene.vm.assigned_bytes)
-
-
-def _has_clients(scene: MigrationScene) -> bool:
-    """A VM that is off has none, unless its migration has stopped it."""
-    task = scene.task
-    if scene.vm.state.holds_memory or task is None:
-        return scene.vm.state.holds_memory
-    if task.result is not None:
-        return task.result.blackout_seconds > 0
-    return task.reserved_bytes > 0 or task.kind is not TaskKind.MOVE
 
 
 def _show_text(label: QLabel, text: str) -> None:

@@ -42,7 +42,9 @@ def steady_order(ranked: tuple[Target, ...], shown: list[NodeId]) -> Sequence[Ta
     return sorted(ranked, key=lambda target: (target.standing, shown.index(target.node)))
 
 
-def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None) -> dict[NodeId, str]:
+def notes_of(
+    cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None, *, is_off: bool = False
+) -> dict[NodeId, str]:
     """Return the line below each node, for one VM. `targets` has the best first."""
     chosen_problems = {problem for target in targets if target.node == chosen for problem in target.problems}
     notes = {}
@@ -52,6 +54,8 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
         if not trouble:
             untroubled.append(target)
         notes[target.node] = trouble or _what_is_left(target.lefts[0])
+        if is_off and not trouble:  # The nodes are rated for its start, although the move takes nothing.
+            notes[target.node] = tr("{note} once it starts", note=notes[target.node])
     suitable = [target for target in targets if target.is_suitable]
     if len(suitable) > 1 and all(target.drawbacks.has_partner for target in suitable):
         # Or it would look as if the proposal had overlooked it.
