@@ -26,6 +26,7 @@ from hvgui.lab.forecasts.guessed_times import doubt_of
 from hvgui.lab.messages.frames import MemoryCourse, SnapshotForecast
 from hvgui.requests.checks.merging import merging_of, why_pending
 from hvgui.requests.core.request import Request
+from hvgui.requests.difference.returns import foresee_return, restored_settings_text
 from hvgui.requests.vms.lifecycle import DeleteSavedState, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
 from hvgui.requests.vms.snapshots import (
@@ -130,7 +131,10 @@ def forecast_snapshot_request(
     freed_bytes = 0 if takes_snapshot else max(0, used_before_bytes - _used_bytes(fork.cluster, vm.id))
     snapshot = _applied_snapshot(vm, request)
     released_bytes = 0
+    restores = ""
     if snapshot is not None:
+        changes = foresee_return(world.cluster, vm.id, snapshot.id, keeps_present=takes_snapshot)
+        restores = restored_settings_text(changes)
         # The VM stops, and only keeps a memory file if the snapshot has one.
         released_bytes = memory_file_bytes(world.cluster.profile, vm) - snapshot.memory_bytes
     place_name = ""
@@ -152,6 +156,7 @@ def forecast_snapshot_request(
         free_bytes=free_bytes,
         rests="" if snapshot is None else f"{vm.name} {rest_after(snapshot)}",
         interrupts="" if isinstance(request, TakeSnapshot) else _interruption_text(world.cluster, vm),
+        restores=restores,
     )
 
 
@@ -239,7 +244,7 @@ def _turn_off(fork: World, vm_id: VmId, recorder: Recorder) -> None:
 
 def snapshot_forecast_text(seen: SnapshotForecast) -> str:
     """Return the forecast as sentences."""
-    sentences = [text for text in (seen.rests, seen.interrupts) if text]
+    sentences = [text for text in (seen.rests, seen.interrupts, seen.restores) if text]
     if seen.written_bytes:
         sentences.append(f"{format_bytes(seen.written_bytes)} of memory will be saved.")
     if seen.freed_bytes:

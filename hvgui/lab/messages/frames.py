@@ -407,6 +407,8 @@ class SnapshotForecast(msgspec.Struct, frozen=True):
     """A sentence on what its clients notice. Empty if they notice nothing."""
     merge_range: TimeRange | None = None
     """The range of `merge_seconds`, where a real cluster's speed is a guess."""
+    restores: str = ""
+    """A sentence on the settings that an applied snapshot brings back. Empty if none differs."""
 
 
 class NodeAfterward(msgspec.Struct, frozen=True, gc=False):

@@ -16,10 +16,10 @@ from hvgui.exchange.recording.events import Change, JobOutcome, RecordedEvent, S
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepCause, StepGoal
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.past_reader import PastReader
-from hvgui.real_cluster.steps.difference.vm_values import ChangeSubject
 from hvgui.real_cluster.steps.kinds.importing import has_disks_in_folders
 from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.requests.difference.vm_values import ChangeSubject
 
 _COPYING_KINDS = (RealStepKind.COPY, RealStepKind.IMPORT)
 """Neither generalizes the guest."""

@@ -33,13 +33,14 @@ from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.process_pool import ProgressCallback
 from hvgui.real_cluster.steps.allowed import is_sequence, objections, objections_to_step
 from hvgui.real_cluster.steps.cautions import other_migrations_warning
-from hvgui.real_cluster.steps.difference.changes import RehearsedStep, VmChange, VmDifference, find_differences
+from hvgui.real_cluster.steps.difference.changes import RehearsedStep, find_differences
 from hvgui.real_cluster.steps.difference.duration import StepDuration, duration_in
 from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing, has_row, kind_for, kind_of
 from hvgui.real_cluster.steps.kinds.kind import StepTrial
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import address_of, is_2016
 from hvgui.requests.core.request import Request
+from hvgui.requests.difference.changes import VmChange, VmDifference
 from hvgui.requests.verdicts.assessment import assess
 
 _SETTLING_SECONDS = 60.0

@@ -17,8 +17,8 @@ from hvgui.exchange.recording.step_records import RealStepKind
 from hvgui.real_cluster.steps.allowed import shut_down_and_change
 from hvgui.real_cluster.steps.difference.changes import RehearsedStep, find_differences
 from hvgui.real_cluster.steps.difference.duration import StepDuration
-from hvgui.real_cluster.steps.difference.vm_values import ChangeSubject as Subject
 from hvgui.real_cluster.steps.stale_forecasts import is_no_worse
+from hvgui.requests.difference.vm_values import ChangeSubject as Subject
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors

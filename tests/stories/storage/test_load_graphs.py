@@ -179,7 +179,7 @@ def test_revert_shows_which_files_are_discarded(qtbot, furnished):
     app.bridge.submit(AddDisks(vm.id, (NewDisk(DiskKind.DYNAMIC, "later", GIB, volume=vm.disks[0].volume),)))
     qtbot.waitUntil(lambda: len(vm_named(app).disks) == 3)
     dialog = opened(qtbot, app, "vm.revert")
-    kept, current = dialog.picture.steps
+    kept, current = dialog.picture.chain.steps
     assert [file and file.title for file in kept.files] == [*(disk.name for disk in vm.disks), None]
     assert [file.note for file in current.files if file.tone is Rating.BAD] == changes
     assert current.files[-1].note.endswith("detached")

@@ -25,7 +25,9 @@ from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.difference_table import DifferenceTable
 from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from tests.harness.engine.snapshot_labs import R2, machine, snapshot_lab
 from tests.harness.engine.storage_labs import busy_guest, storage_record
@@ -116,7 +118,7 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     dialog = visible_widget(app, ApplyForm)
     qtbot.waitUntil(lambda: "will return to its state in 'clean'" in _text(dialog))
     assert "will lose all changes since its last" in _text(dialog)
-    picture = dialog.window().picture
+    picture = dialog.window().picture.chain
     assert [step.note for step in picture.steps] == ["Continues from here", "Will be lost"]
     dialog.takes_first.value = True
     qtbot.waitUntil(lambda: picture.steps[-1].note == "Kept in a new snapshot")
@@ -195,6 +197,23 @@ def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnis
     send_job(qtbot, app)
     qtbot.waitUntil(lambda: len(vms[VM].snapshots) == 2 and vms[VM].current_snapshot == 1)
     qtbot.waitUntil(lambda: len(_rows(tab)) == 3 and _rows(tab)[-1] == "  Now")
+
+
+def test_revert_shows_the_settings_that_go_back_until_it_is_sent(qtbot: QtBot, furnished: Furnish) -> None:
+    vm = replace(busy_guest(), state=VmState.OFF, assigned_bytes=0, vcpus=1)
+    app = furnished(storage_record(vm))
+    bridge = _bridge(app)
+    reveal(app.window.panes, vm_ref(VM))
+    _take(qtbot, app, _tab(app), "one")
+    bridge.submit_all([SetProcessors(VM, 2)])
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VM].vcpus == 2)
+    qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled)
+    trigger(app.window.registry.actions["vm.revert"])
+    table = visible_widget(app, ApplyForm).window().findChild(DifferenceTable)
+    qtbot.waitUntil(lambda: table.lines[1:] == ["Processors. Now: 2. Afterward: 1."])
+    assert table.isVisible()
+    table.window().buttons.main.click()
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VM].vcpus == 1 and table.isHidden())
 
 
 def _text(page: QWidget) -> str:

@@ -8,9 +8,10 @@ from typing import Any
 from msgspec import UNSET
 from msgspec.structs import fields, replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import HeldSettings, Snapshot
 from hvgui.cluster.records.vm_fields import FieldKind, fields_of_kind
-from hvgui.cluster.records.vm_settings import Clients
+from hvgui.cluster.records.vm_settings import Clients, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, with_discs
 from hvgui.cluster.rules.vms.played_demand import with_usual_demand
 
@@ -85,6 +86,25 @@ def as_of_checkpoint(vm: VirtualMachine, checkpoint: Snapshot) -> VirtualMachine
     if vm.guest.identity and not then.guest.identity:
         return replace(then, guest=replace(then.guest, identity=vm.guest.identity))
     return then
+
+
+def restored_adapters(
+    cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, ...]
+) -> tuple[NetworkAdapter, ...]:
+    """Return the network adapters in the snapshot with their present MAC addresses.
+
+    Those whose network doesn't exist anymore are disconnected.
+    """
+    macs = [adapter.mac for adapter in vm.adapters]
+    others = {adapter.mac for other in cluster.vms.values() if other.id != vm.id for adapter in other.adapters}
+    restored = []
+    for number, adapter in enumerate(held):
+        mac = macs[number] if number < len(macs) else adapter.mac
+        if number >= len(macs) and (mac in others or mac in macs):
+            mac = ""
+        network = adapter.network if adapter.network in cluster.networks else None
+        restored.append(replace(adapter, mac=mac, network=network))
+    return tuple(restored)
 
 
 def with_changed_checkpoints(vm: VirtualMachine, change: Callable[[VirtualMachine], VirtualMachine]) -> VirtualMachine:

@@ -24,7 +24,6 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import RecordFact
@@ -37,7 +36,6 @@ from hvgui.cluster.records.snapshots import (
 )
 from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
-from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -45,7 +43,7 @@ from hvgui.cluster.rules.legacy_engine_rules import checkpoints_hold_few_setting
 from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, merging_offload
 from hvgui.cluster.rules.storage.storage_access import Access, disk_access
 from hvgui.cluster.rules.storage.volume_space import summed_by_place
-from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
+from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint, restored_adapters
 from hvgui.cluster.rules.vms.new_checkpoint import disks_above_snapshot, with_new_checkpoint
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -222,32 +220,13 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
         last_snapshot=number,
     )
     if snapshot.held is not None:
-        restored = replace(restored, adapters=_restored_adapters(world.cluster, vm, snapshot.held.adapters))
+        restored = replace(restored, adapters=restored_adapters(world.cluster, vm, snapshot.held.adapters))
     # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
     record_updates.keep_vm(world, _without_leaves(world, restored))
     world.pending.vm_changed(vm_id)
     text = f"{vm.name} was returned to '{snapshot.name}' and is {label(restored.state)}. Start it to continue"
     world.log_event("snapshot-applied", text, vm=vm.id, node=vm.owner)
     return text
-
-
-def _restored_adapters(
-    cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, ...]
-) -> tuple[NetworkAdapter, ...]:
-    """Return the network adapters in the snapshot with their present MAC addresses.
-
-    Those whose network doesn't exist anymore are disconnected.
-    """
-    macs = [adapter.mac for adapter in vm.adapters]
-    others = {adapter.mac for other in cluster.vms.values() if other.id != vm.id for adapter in other.adapters}
-    restored = []
-    for number, adapter in enumerate(held):
-        mac = macs[number] if number < len(macs) else adapter.mac
-        if number >= len(macs) and (mac in others or mac in macs):
-            mac = ""
-        network = adapter.network if adapter.network in cluster.networks else None
-        restored.append(replace(adapter, mac=mac, network=network))
-    return tuple(restored)
 
 
 def revert(world: World, vm_id: VmId) -> None:

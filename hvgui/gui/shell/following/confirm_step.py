@@ -18,7 +18,6 @@ from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.following.allow_changes import AllowChanges
-from hvgui.gui.shell.following.difference_table import DifferenceTable
 from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
 from hvgui.gui.style.application_style import grow_on_screen
@@ -30,6 +29,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, progress_bar, push_button, spring, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
+from hvgui.gui.widgets.difference_table import DifferenceTable
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow

@@ -26,10 +26,10 @@ from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown, save
 from hvgui.real_cluster.steps.busy_storage import MEASURED_WAIT
 from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward, with_redundancy_as_warning
 from hvgui.real_cluster.steps.difference.duration import add_durations
-from hvgui.real_cluster.steps.difference.vm_values import ChangeSubject
 from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import vm_name
+from hvgui.requests.difference.vm_values import ChangeSubject
 from hvgui.requests.findings.unknowns import not_checked_unless_refused
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm

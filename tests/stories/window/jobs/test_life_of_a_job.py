@@ -593,7 +593,7 @@ def test_applying_a_checkpoint_shows_the_changes_that_are_lost_and_deleting_what
     user.case = replace_case(user.case, command="vm.revert")
     user.opens_form()
     user.dialog.redraw()
-    assert user.dialog.picture.steps[-1].changes_bytes == changed_bytes
+    assert user.dialog.picture.chain.steps[-1].changes_bytes == changed_bytes
 
 
 def _assert_first_graph_is_in_view(user):

@@ -20,12 +20,15 @@ from hvgui.gui.features.vms.checkpoints.jobs import (
 from hvgui.gui.features.vms.checkpoints.tree import settings_lines
 from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+from hvgui.gui.widgets.difference_table import DifferenceTable
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.requests.difference.changes import VmChange, VmDifference
 from hvgui.requests.vms.snapshots import (
     LONGEST_NAME,
     RenameSnapshot,
@@ -38,20 +41,44 @@ class _ApplyDialog(RequestDialog):
     fits_contents = True
 
 
+class _ApplyPicture(QWidget):
+    """The chain of checkpoints, and below it the table What changes until the job is sent."""
+
+    def __init__(self, job: ApplyCheckpointJob) -> None:
+        super().__init__()
+        self._job = job
+        self._shown_changes: tuple[VmChange, ...] = ()
+        self.chain = ChainPicture()
+        self._table = DifferenceTable(self)
+        column = vbox(self.chain, (self._table, 1), margins=0, spacing=8)
+        column.addStretch(0)  # Without the table, the chain stays at the top.
+        self.setLayout(column)
+
+    def draw(self) -> None:
+        job = self._job
+        self.chain.show_steps(job.chain())
+        changes = job.changes if job.phase is JobPhase.DRAFTING else ()
+        if changes != self._shown_changes:
+            self._shown_changes = changes
+            self._table.show_differences([VmDifference(job.vm.id, job.vm.name, changes)])
+        self._table.setVisible(bool(changes))
+
+
 def dialog_of_job(job: CheckpointJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase."""
     form: JobForm
-    dialog_type = RequestDialog
     if isinstance(job, ApplyCheckpointJob):
         form = ApplyForm(context, job.vm, job.checkpoint, is_revert=job.is_revert)
-        dialog_type = _ApplyDialog
-    elif isinstance(job, DeleteCheckpointJob):
+        yield form
+        changes = _ApplyPicture(job)
+        return _ApplyDialog(job, form, changes, changes.draw, picture_stretch=1)
+    if isinstance(job, DeleteCheckpointJob):
         form = DeleteForm(context, job.vm, job.checkpoint, with_subtree=job.with_subtree)
     else:
         form = TakeForm(context, tuple(vm for vm in job.vms if vm in context.cluster.vms))
     yield form
     picture = ChainPicture()
-    return dialog_type(job, form, picture, lambda: picture.show_steps(job.chain()))
+    return RequestDialog(job, form, picture, lambda: picture.show_steps(job.chain()))
 
 
 def take_snapshots(vms: tuple[VmId, ...], context: CommandContext) -> Steps:

@@ -59,6 +59,8 @@ from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import SnapshotForecast
 from hvgui.requests.core.problems import CAN_FILL
 from hvgui.requests.core.request import Request
+from hvgui.requests.difference.changes import VmChange
+from hvgui.requests.difference.returns import foresee_return
 from hvgui.requests.vms.settings import takes_disks_alone
 from hvgui.requests.vms.snapshots import (
     ApplySnapshot,
@@ -296,6 +298,17 @@ class ApplyCheckpointJob(CheckpointJob):
     again_text = "&Apply another"
     is_revert = False
     """Whether the job was opened as Revert, which returns to the VM's current checkpoint."""
+    changes: tuple[VmChange, ...] = ()
+    """The rows of the table What changes."""
+
+    def prepare_for(self, draft: Draft) -> None:
+        super().prepare_for(draft)
+        self.changes = ()
+        for request in draft.wanted:
+            checkpoint = getattr(request, "snapshot", self.vm.base_snapshot)
+            if checkpoint in by_id(self.vm.snapshots):
+                keeps_present = isinstance(request, ApplySnapshot) and request.takes_first
+                self.changes = foresee_return(self.cluster, self.vm.id, checkpoint, keeps_present=keeps_present)
 
     @property
     def verb(self) -> str:

@@ -1,4 +1,4 @@
-"""The table of a confirmation: what each VM has now, and what it has afterward."""
+"""The table What changes: what each VM has now, and what it has afterward."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.icon_widgets import ToneIcon
-from hvgui.real_cluster.steps.difference.changes import VmChange, VmDifference
+from hvgui.requests.difference.changes import VmChange, VmDifference
 
 _ICON_PIXELS = 16
 _MIN_LINES = 6

@@ -18,13 +18,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.disk_identity import first_file_of, original_path_of
-from hvgui.cluster.values.units import GIB, MIB
+from hvgui.cluster.values.units import GIB, MIB, format_seconds
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
 
 
 class ChangeSubject(enum.Enum):
-    """What a row of a confirmation is about. Rows that are equally serious have this order."""
+    """What a row of the table is about. Rows that are equally serious have this order."""
 
     DATA = enum.auto()
     UNSAVED_WORK = enum.auto()
@@ -66,7 +66,7 @@ class VmValue(NamedTuple):
 
 
 def list_vm_values(cluster: Cluster, vm: VirtualMachine) -> Iterator[VmValue]:
-    """Yield all that a step can change of a VM."""
+    """Yield all that a step or a checkpoint can change of a VM."""
     yield VmValue(ChangeSubject.STATE, "State", "Failed" if vm.is_failed else capitalized(label(vm.state)))
     yield VmValue(ChangeSubject.NODE, "Node", cluster.nodes[vm.owner].name)
     yield VmValue(ChangeSubject.NAME, "Name", vm.name)
@@ -83,10 +83,29 @@ def list_vm_values(cluster: Cluster, vm: VirtualMachine) -> Iterator[VmValue]:
     yield VmValue(ChangeSubject.OTHER_SETTINGS, "Automatic stop action", capitalized(label(vm.automatic.stop)), "stop")
     yield VmValue(ChangeSubject.OTHER_SETTINGS, "SCSI controllers", str(vm.scsi_controller_count), "scsi")
     yield VmValue(ChangeSubject.OTHER_SETTINGS, "Notes", vm.notes or "None", "notes")
+    yield from _list_rare_values(vm)
     if vm.dvd_slots is not None:
         yield VmValue(
             ChangeSubject.DVD, "Locations of DVD drives", _join(map(slot_text, vm.dvd_slots)) or "None", "slots"
         )
+
+
+def _list_rare_values(vm: VirtualMachine) -> Iterator[VmValue]:
+    """Yield the settings that only a checkpoint changes together with others."""
+    pause = "Default" if vm.storage_pause_seconds is None else format_seconds(vm.storage_pause_seconds)
+    texts = {
+        "Startup order": ", ".join(map(label, vm.start_order)) or "Default",
+        "Nested virtualization": _format_switch(bool(vm.allows_nesting)),
+        "Integration services that are off": _join(service.value for service in vm.services_off) or "None",
+        "Checkpoint type": "Default" if vm.checkpoints is None else capitalized(label(vm.checkpoints)),
+        "Automatic checkpoints": _format_switch(bool(vm.automatic_checkpoints)),
+        "Pause without storage": pause,
+        "Devices of its node": _join(device.name for device in vm.devices) or "None",
+        "Virtual SANs": _join(vm.virtual_sans) or "None",
+        "Virtual TPM": _format_switch(bool(vm.tpm_guardians)),
+    }
+    for title, text in texts.items():
+        yield VmValue(ChangeSubject.OTHER_SETTINGS, title, text, title)
 
 
 def _join(texts: Iterable[str]) -> str:
