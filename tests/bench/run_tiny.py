@@ -33,6 +33,7 @@ RUNS = {
     "capacity_speed.py --vms 8 --clusters 1": "broken promises",
     "searches/afterward.py --jobs 1 --first-seed 12": "1 of 1 jobs",
     "searches/capacity_range.py --histories 3": "sudden rise",
+    "searches/health_after_green.py --seed 1 --cases 3": "3 requests, 0 went wrong",
     "event_floods.py": "holds the window",
     "event_messages.py": "with messages",
     "health_speed.py --vms 8": "troubled",

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ipaddress
 from collections import Counter
 from collections.abc import Iterator
 from itertools import combinations
@@ -11,7 +10,14 @@ from hvgui.cluster.records.network import SLOW_LINK, Link, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
-from hvgui.cluster.rules.network.connectivity import are_joined, miss_share
+from hvgui.cluster.rules.network.connectivity import miss_share
+from hvgui.cluster.rules.network.link_addresses import OUTSIDE_SUBNET, is_outside_subnet, subnet_of
+from hvgui.cluster.rules.network.spare_networks import (
+    WITHOUT_SPARE_NETWORK,
+    WITHOUT_SPARE_PATH,
+    networks_between,
+    only_cluster_network,
+)
 from hvgui.cluster.rules.network.switchless import direct_networks, pairs_without_cable
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
@@ -74,13 +80,13 @@ def _check_configuration(subject: ValidatedCluster) -> Iterator[ValidationFindin
             consequence="The nodes can't exchange heartbeats.",
         )
         return
-    if len(usable) == 1:
+    if only := only_cluster_network(subject.cluster):
         yield warning_finding(
             name,
-            f"{usable[0].name} is the only network that allows cluster communication.",
+            f"{only.name} is the only network that allows cluster communication.",
             "Add a second network with separate switches.",
             code="single-network",
-            consequence="If it fails, the nodes can't communicate.",
+            consequence=WITHOUT_SPARE_NETWORK,
             of=usable,
         )
     if all(network.role is NetworkRole.CLUSTER_ONLY for network in usable):
@@ -196,7 +202,7 @@ def _check_addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _check_subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     networks = subject.cluster.networks.values()
-    known = [(network, subnet) for network in networks if (subnet := _parse_subnet(network.address))]
+    known = [(network, subnet) for network in networks if (subnet := subnet_of(network))]
     for (first, first_subnet), (second, second_subnet) in combinations(known, 2):
         if first_subnet.version == second_subnet.version and first_subnet.overlaps(second_subnet):
             yield failure_finding(
@@ -209,33 +215,17 @@ def _check_subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
     for network, subnet in known:
         for link in subject.each(_links_of(subject, network)):
-            address = _parse_address(link.address)
-            if address is not None and address not in subnet:
+            if is_outside_subnet(network, link.address):
                 where = f"{subject.name(link.node)} on {network.name}"
                 yield failure_finding(
                     where,
-                    f"{subject.name(link.node)} has the address {address} on {network.name}, which is outside the "
-                    f"subnet {subnet}.",
+                    f"{subject.name(link.node)} has the address {link.address} on {network.name}, which is outside "
+                    f"the subnet {subnet}.",
                     "Assign an address in that subnet.",
                     code="outside-subnet",
-                    consequence="The node may not be reachable on that network.",
+                    consequence=OUTSIDE_SUBNET,
                     of=subject.ends_of(link),
                 )
-
-
-def _parse_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
-    try:
-        return ipaddress.ip_address(text)
-    except ValueError:
-        return None
-
-
-def _parse_subnet(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:
-    """Return an address's subnet, or None if it is invalid or has no mask."""
-    try:
-        return ipaddress.ip_network(text, strict=False) if "/" in text else None
-    except ValueError:
-        return None
 
 
 # Paths between nodes
@@ -263,7 +253,7 @@ def _check_communication(subject: ValidatedCluster) -> Iterator[ValidationFindin
 def _check_pair_of_nodes(subject: ValidatedCluster, first: Node, second: Node) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     ends = f"{first.name} and {second.name}"
-    working = [network for network in subject.networks if are_joined(cluster, network.id, first.id, second.id)]
+    working = networks_between(cluster, first.id, second.id)
     cabled_count = sum(
         (first.id, network.id) in cluster.links and (second.id, network.id) in cluster.links
         for network in subject.networks
@@ -286,7 +276,7 @@ def _check_pair_of_nodes(subject: ValidatedCluster, first: Node, second: Node) -
             f"{ends} can only communicate over {working[0].name}.",
             "Restore the other networks.",
             code="link-down" if is_link_down else "single-path",
-            consequence="One broken link or device interrupts them.",
+            consequence=WITHOUT_SPARE_PATH,
             of=(first, second),
         )
     lost_share = miss_share(cluster, first.id, second.id)

@@ -14,6 +14,7 @@ from hvgui.cluster.records.network import GIGABIT, Network
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.network.spare_networks import WITHOUT_SPARE_STORAGE_NETWORK, nodes_by_only_storage_network
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.rules.storage.pool_health import (
@@ -137,7 +138,6 @@ def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     count = len(cluster.pool.nodes)
     advised_speed = SMALL_POOL_BYTES_PER_SECOND if count <= SMALL_POOL_NODES else LARGE_POOL_BYTES_PER_SECOND
-    nodes_by_only_network: dict[Network, list[str]] = {}
     nodes_by_slow_network: dict[tuple[Network, float], list[str]] = {}
     for node in subject.nodes:
         networks = [cluster.networks[network] for network in storage_networks(cluster, node.id)]
@@ -149,19 +149,17 @@ def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 code="no-storage-network",
                 consequence="It can't access the drives of other nodes.",
             )
-        elif len(networks) == 1:
-            nodes_by_only_network.setdefault(networks[0], []).append(node.name)
         for network in networks:
             link = cluster.links[node.id, network.id]
             if link.bytes_per_second < advised_speed and subject.knows_speed(link):
                 nodes_by_slow_network.setdefault((network, link.bytes_per_second), []).append(node.name)
-    for network, nodes in nodes_by_only_network.items():
+    for network, nodes in nodes_by_only_storage_network(cluster, subject.nodes).items():
         yield warning_finding(
             network,
             f"{network.name} is the only storage network of {names_text(nodes)}.",
             "Connect every node to two networks that only allow cluster communication.",
             code="single-storage-network",
-            consequence="One broken link or device interrupts the storage traffic of a node.",
+            consequence=WITHOUT_SPARE_STORAGE_NETWORK,
         )
     for (network, speed), nodes in nodes_by_slow_network.items():
         text = f"{network.name} has {format_link_speed(speed)} on {names_text(nodes)}."

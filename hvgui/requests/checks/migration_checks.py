@@ -6,6 +6,8 @@ choice of the network is in `migration_networks.py`.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
@@ -240,6 +242,11 @@ def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tupl
         return refusals
     text = f"hvgui doesn't know the processor of {unknown[0]}, so {target.name} may lack features that {vm.name} uses."
     return (warning("processor-unknown", text, "Try it with Compare-VM first, or turn on processor compatibility."),)
+
+
+def is_bound_by_processors(cluster: Cluster, vm: VirtualMachine, nodes: Iterable[NodeId]) -> bool:
+    """Return whether the processors of all these nodes, other than its own, keep a running VM from migrating there."""
+    return all(blockers(processor_problems(cluster, vm, node)) for node in nodes if node != vm.owner)
 
 
 def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:

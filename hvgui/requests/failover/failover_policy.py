@@ -18,6 +18,7 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
+from hvgui.requests.checks.setting_warnings import saved_by_drains_warnings, with_record
 from hvgui.requests.core.entered_values import (
     confirmed_keys,
     values_to_write,
@@ -194,6 +195,10 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
         if policy.failback is not Failback.PREVENT and not vm.preferred_owners:
             text = f"{vm.name} can't fail back because it has no preferred owner."
             yield warning("no-preferred-owner", text, "Select at least one preferred owner.")
+        if self.priority < vm.priority:
+            after = with_record(cluster, replace(vm, priority=self.priority))
+            remedy = "Select a higher priority, or change the cluster's migration settings."
+            yield from saved_by_drains_warnings(cluster, after, (vm,), remedy)
 
     def statements(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
@@ -256,6 +261,9 @@ class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
             yield warning("saved-by-drain", text, "Raise its priority, or change the cluster's migration settings.")
         elif self.move_type.stops_vm:
             yield warning("stopped-by-drain", f"Every drain will stop {vm.name}, and start it on another node.")
+        elif self.move_type is not vm.move_type:
+            after = with_record(cluster, replace(vm, move_type=self.move_type))
+            yield from saved_by_drains_warnings(cluster, after, (vm,), "Select live migration to keep them connected.")
 
     def statements(self, cluster: Cluster) -> str:
         if not is_2012(cluster):

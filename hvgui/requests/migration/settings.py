@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import SETS_HOSTS
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import MIB
 from hvgui.requests.bases import JoinedRequest
+from hvgui.requests.checks.setting_warnings import saved_by_drains_warnings, with_record
 from hvgui.requests.core.azure_arc import network_atc_problems
 from hvgui.requests.core.powershell import NOTHING, comment, quoted_list, steps, stop_if
 from hvgui.requests.core.problems import Problem, blockers, warning
@@ -39,7 +42,14 @@ class SetMigrationSettings(JoinedRequest, frozen=True, tag="set-migration"):
         problems = tuple(self._problems(cluster))
         if blockers(problems):
             return problems
-        return (*problems, *self.azure_local_warnings(cluster))
+        return (*problems, *self._threshold_warnings(cluster), *self.azure_local_warnings(cluster))
+
+    def _threshold_warnings(self, cluster: Cluster) -> Iterator[Problem]:
+        if self.move_type_threshold is None:
+            return
+        after = with_record(cluster, replace(cluster.migration, move_type_threshold=self.move_type_threshold))
+        running = (vm for vm in cluster.vms.values() if vm.is_running)
+        yield from saved_by_drains_warnings(cluster, after, running, "Let drains quick-migrate fewer priorities.")
 
     def azure_local_warnings(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return the warning for settings that belong to Network ATC on Azure Local."""

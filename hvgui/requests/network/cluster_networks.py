@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import Network, NetworkRole
 from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.network.link_addresses import OUTSIDE_SUBNET, is_outside_subnet, subnet_of
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import plural
@@ -20,10 +21,12 @@ from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.requests.bases import JoinedRequest, LinkRequest
 from hvgui.requests.checks.isolation_checks import Isolation
 from hvgui.requests.checks.read_faults import retry_warning
+from hvgui.requests.checks.setting_warnings import spare_network_warnings, with_record
 from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.powershell import comment, get
 from hvgui.requests.core.problems import Problem, capitalized, vm_names, warning
 from hvgui.requests.core.request import node_name
+from hvgui.requests.findings.networks import links_with_bad_address
 
 MAX_LATENCY_SECONDS = 10.0
 """Longer than any timeout."""
@@ -60,7 +63,7 @@ class SetNetworkRole(JoinedRequest, frozen=True, tag="set-network-role"):
         if self.role is NetworkRole.NONE and all(other.role is NetworkRole.NONE for other in others):
             text = f"Without the network {network.name}, the nodes can't communicate. No other network allows that."
             return (warning("last-network", text),)
-        return ()
+        return tuple(spare_network_warnings(cluster, replace(network, role=self.role)))
 
     def statements(self, cluster: Cluster) -> str:
         return f"({get('Get-ClusterNetwork', network_name(cluster, self.network))}).Role = {int(self.role)}"
@@ -83,14 +86,20 @@ class SetAddress(LinkRequest, frozen=True, tag="set-address"):
             )
         if cluster.links[(self.node, self.network)].address == self.address:
             return (Problem("so-already", f"{node_name(cluster, self.node)} already has this address."),)
-        same = [
-            node_name(cluster, link.node)
-            for link in cluster.links.values()
-            if self.address and link.address == self.address and link.node != self.node
-        ]
-        if same:
-            return (warning("conflict", f"{same[0]} also has the address {self.address}."),)
-        return ()
+        return tuple(self._address_warnings(cluster))
+
+    def _address_warnings(self, cluster: Cluster) -> Iterator[Problem]:
+        link = replace(cluster.links[self.node, self.network], address=self.address)
+        sharing = links_with_bad_address(with_record(cluster, link)).get(self.address, ()) if self.address else ()
+        if other := next((other for other in sharing if other != link), None):
+            text = f"{node_name(cluster, other.node)} also has the address {self.address}."
+            if other.node == self.node:
+                text = f"{text.removesuffix('.')} on {network_name(cluster, other.network)}."
+            yield warning("conflict", text)
+        network = cluster.networks[self.network]
+        if is_outside_subnet(network, self.address):
+            text = f"{self.address} is outside the subnet {subnet_of(network)} of {network.name}. {OUTSIDE_SUBNET}"
+            yield warning("outside-subnet", text, "Enter an address in that subnet.")
 
     def statements(self, cluster: Cluster) -> str:
         text = f"On {node_name(cluster, self.node)}, give the adapter to {network_name(cluster, self.network)}"

@@ -29,6 +29,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, one_line
 from hvgui.requests.bases import JoinedRequest, NodeRequest
 from hvgui.requests.checks.pool_checks import removal_problems
+from hvgui.requests.checks.setting_warnings import bound_by_processors_warnings
 from hvgui.requests.core.powershell import comment, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, san_name, vm_names, warning
 from hvgui.requests.core.request import node_name
@@ -550,6 +551,8 @@ class ReplaceProcessors(JoinedRequest, frozen=True, tag="replace-processors"):
                 f"Running virtual machines can't migrate between {name} and nodes with processors from another vendor."
             )
             yield warning("mixed-vendors", text)
+        else:
+            yield from bound_by_processors_warnings(cluster, replace(cluster.nodes[self.node], processor=processor))
 
     def statements(self, cluster: Cluster) -> str:
         replacement = comment(f"{self.title(cluster)} while it is shut down.")

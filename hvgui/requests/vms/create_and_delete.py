@@ -96,7 +96,13 @@ from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_nam
 from hvgui.requests.core.request import node_name, vm_name
 from hvgui.requests.storage.add_disk_commands import LINUX_BLOCK_BYTES
 from hvgui.requests.vms.new_vm_settings import guest_size_warnings, setting_commands, tpm_warnings
-from hvgui.requests.vms.settings import home_of, image_drive_warnings, image_problems, opening_image
+from hvgui.requests.vms.settings import (
+    home_of,
+    image_drive_warnings,
+    image_problems,
+    local_image_warnings,
+    opening_image,
+)
 
 MIN_MEMORY_BYTES = 8 * MIB
 """The minimum memory that Hyper-V allows for a VM."""
@@ -200,6 +206,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         if not blockers(tuple(problems)):
             problems += new_files_reserve_warnings(cluster, machine)
         problems += image_drive_warnings(cluster, self.node, self.iso)
+        problems += local_image_warnings(cluster, machine, self.iso)
         problems += tpm_warnings(cluster, machine)
         problems += guest_size_warnings(machine)
         if not self.is_clustered and not cluster.is_standalone:

@@ -263,13 +263,7 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
             return
         if all(disc.path.casefold() != path.casefold() for disc in vm.discs):
             yield from image_drive_warnings(cluster, vm.owner, path)
-        if _binds_role_to_node(cluster, vm, path):
-            text = f"{vm.name} can't migrate or fail over while it uses an image on {node_name(cluster, vm.owner)}."
-            yield warning(
-                "local-dvd",
-                text,
-                "Eject the disc when you no longer need it, or use a share or a Cluster Shared Volume.",
-            )
+        yield from local_image_warnings(cluster, vm, path)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return (*super().effects(cluster), *opening_image(cluster.vms[self.vm].owner, self.path))
@@ -338,6 +332,14 @@ def opening_image(node: NodeId, path: str) -> Iterator[Effect]:
     """Yield the effect of inserting an image on a node, if the image is on a file share."""
     if is_on_share(path):
         yield Effect(RequestAction.OPEN_ISO_ON_SHARE, nodes=(node,))
+
+
+def local_image_warnings(cluster: Cluster, vm: VirtualMachine, path: str) -> Iterator[Problem]:
+    """Warn if an ISO file keeps a clustered VM on its node, whether the VM is new or not."""
+    if path and _binds_role_to_node(cluster, vm, path):
+        text = f"{vm.name} can't migrate or fail over while it uses an image on {node_name(cluster, vm.owner)}."
+        remedy = "Eject the disc when you no longer need it, or use a share or a Cluster Shared Volume."
+        yield warning("local-dvd", text, remedy)
 
 
 def _binds_role_to_node(cluster: Cluster, vm: VirtualMachine, path: str) -> bool:

@@ -30,8 +30,8 @@ from hvgui.requests.checks.drain_blockers import Stay
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.host_needs import binding_device, binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict, is_stopped_by_move_type
-from hvgui.requests.checks.migration_checks import processor_problems
-from hvgui.requests.core.problems import Problem, blockers, capitalized
+from hvgui.requests.checks.migration_checks import is_bound_by_processors
+from hvgui.requests.core.problems import Problem, capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
@@ -162,10 +162,11 @@ def _saved_by_drains_findings(cluster: Cluster, running: Sequence[VirtualMachine
     requests: list[Request] = [SetMoveType(vm.id, MoveType.LIVE) for vm in quick]
     if any(vm.priority < move_type_threshold(cluster) for vm in saved):
         requests.append(SetMigrationSettings(move_type_threshold=0))
+    are_all_low = all(vm.priority <= Priority.LOW for vm in saved)
     yield HealthFinding(
         "saved-by-drains",
-        WARNING if any(vm.priority > Priority.LOW for vm in saved) else INFO,
-        f"Drains save {some_vms(cluster, vms)}{'' if quick else ' of low priority'}",
+        INFO if are_all_low else WARNING,
+        f"Drains save {some_vms(cluster, vms)}{' of low priority' if are_all_low and not quick else ''}",
         f"In every patch night, {plural(len(vms), 'its', 'their')} clients may lose their connections.",
         of_vms(cluster, vms),
         offered(cluster, "Live migrate all", "Let drains live migrate every VM.", requests),
@@ -318,7 +319,7 @@ def _other_obstacle_findings(
     by_cause: dict[tuple[NodeId, Hashable], list[VmId]] = {}
     for vm_id in vms:
         vm = cluster.vms[vm_id]
-        if all(blockers(processor_problems(cluster, vm, node)) for node in nodes if node != vm.owner):
+        if is_bound_by_processors(cluster, vm, nodes):
             with_processors.setdefault(vm.owner, []).append(vm.id)
         else:
             by_cause.setdefault((vm.owner, _grouping_key(cluster, vm, evidence.bound[vm.id])), []).append(vm.id)
