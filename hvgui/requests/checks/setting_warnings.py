@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from itertools import combinations
 
-from hvgui.cluster.cluster import Cluster, Record
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import Record
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.afterward_answer import margin_of, with_row
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, CautionDetail, Detail, Remark, brief_of, extended, rests_on, sentences_of
@@ -17,7 +17,7 @@ from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.assumed_marker import marked
-from hvgui.gui.features.migration.migrate.sentences import brief_before, several_before, with_remarks
+from hvgui.gui.features.migration.migrate.sentences import Headcount, brief_before, several_before, with_remarks
 from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.model.labels.remarks import not_checked_detail, second_copy_remarks
 from hvgui.gui.style.translate import counted, tr
@@ -235,9 +235,10 @@ def _describe_work(proposal: StepProposal, cluster: Cluster) -> Brief:
         return general
     # A migration is worded as in its dialog.
     if proposal.companions:
+        moving_count = sum(task.state is TaskState.SUCCEEDED for task in forecast.tasks)
         several = several_before(
             forecast.tasks,
-            len(proposal.all_steps),
+            Headcount(len(proposal.all_steps), moving_count),
             forecast.harm.blackouts,
             knows_clients=False,
             is_real=True,
