@@ -12,8 +12,10 @@ from copy import copy
 from functools import cached_property
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results import margin_limits as limits
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.verdict import OF_LOAD, Failure, FailureVerdict, ReasonCode, VerdictValue
@@ -133,25 +135,35 @@ class Margins:
 
     def with_price(self, margin: FailureMargin) -> FailureVerdict:
         """Return the whole verdict on a failure, as the overview has it."""
-        if self._verdicts.with_prices:
+        if self._verdicts.with_prices or margin.figure:
             return margin.verdict
         failure = margin.verdict.failure
         if failure not in self._prices:
-            self._prices[failure] = self._verdicts_with_prices.of(failure, margin.loss)
+            verdicts = self._verdicts_with_prices
+            self._prices[failure] = verdicts.of(failure, None if verdicts.is_unsettled else margin.loss)
         return self._prices[failure]
 
     def seems_harmless(self, margin: FailureMargin) -> bool:
         """Return whether a failure has no price, as far as that can be told without placing each of its VMs."""
         estimates = copy(self._verdicts_with_prices)
         estimates.max_placed_for_price = 0
-        return not estimates.of(margin.verdict.failure, margin.loss).reasons
+        return not estimates.is_unsettled and not estimates.of(margin.verdict.failure, margin.loss).reasons
 
     @cached_property
     def _verdicts(self) -> FailureVerdicts:
-        return self._given_verdicts or FailureVerdicts(self.cluster, with_prices=False)
+        """A VM that waits for a node leaves every verdict unknown. It mustn't hide the VMs that would join it."""
+        waiting = [vm for vm in self.cluster.vms.values() if vm.is_awaited and vm.task is None]
+        if not waiting:
+            return self._given_verdicts or FailureVerdicts(self.cluster, with_prices=False)
+        settled = self.cluster.fork()
+        for vm in waiting:
+            settled.put(replace(vm, state=VmState.OFF, assigned_bytes=0, starts_again=False))
+        return FailureVerdicts(settled, with_prices=False)
 
     @cached_property
     def _verdicts_with_prices(self) -> FailureVerdicts:
+        if self._verdicts.spare.before_tasks is not self.cluster:
+            return FailureVerdicts(self.cluster)
         verdicts = FailureVerdicts(self.cluster, spare=self._verdicts.spare)
         verdicts.peak = self._verdicts.peak
         return verdicts

@@ -69,6 +69,17 @@ def test_job_that_leaves_a_pinned_vm_alone_is_green_and_says_as_before() -> None
     assert answer_on(forecast, FAILOVER).short_text == "Can't sustain a node failure, as before"
 
 
+def test_vm_that_waits_for_a_node_hides_no_later_loss_of_failover() -> None:
+    lab = lab_of(nodes_of("ABCD", 64, "2012 R2") + static_vm("PINNED", "D", 2) + static_vm("SQL", "B", 40))
+    lab.ask("set-owners", vm="PINNED", possible_owners=["D"])
+    carry_out(lab, "new-vm", **new_vm("WEB", "C", 30))
+    lab.crash("D")
+    lab.run(minutes=2)
+
+    assert answer_on(lab.forecast("new-vm", **new_vm("NEW", "A", 2)), FAILOVER).rating is Rating.UNKNOWN
+    assert answer_on(lab.forecast("new-vm", **new_vm("NEW", "A", 30)), FAILOVER).warns
+
+
 def test_setting_that_pins_a_vm_is_asked_too_and_says_so_once() -> None:
     lab = lab_of(nodes_of("AB", 64, "2025") + static_vm("WEB", "A", 2))
 
