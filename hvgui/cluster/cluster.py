@@ -113,6 +113,10 @@ class Occupancy(NamedTuple):
     vcpus: int
 
 
+_LAST_GENERATION_BY_ARRIVAL = 13
+"""Up to this engine, a node's VMs took their turns in the order of their arrival. Its replays keep that."""
+
+
 class Cluster:
     """The records of a cluster by ID. Only its own methods change it, because they keep sums and indexes up to date."""
 
@@ -720,8 +724,11 @@ class Cluster:
         return map(self.vms.__getitem__, self.vms_on_volume(volume))
 
     def vms_on(self, node: NodeId) -> tuple[VmId, ...]:
-        """Return the VMs that a node owns, in order of arrival."""
-        return tuple(self._vms_on.get(node, ()))
+        """Return the VMs that a node owns, by ID. A saved state would forget their order of arrival."""
+        vms = self._vms_on.get(node, ())
+        if self.replayed_generation is not None and self.replayed_generation <= _LAST_GENERATION_BY_ARRIVAL:
+            return tuple(vms)
+        return tuple(sorted(vms))
 
     def vms_with_host_name(self, name: str) -> tuple[VmId, ...]:
         """Return the VMs whose name, without a domain, is this one in `casefold` form, or that have this address."""
@@ -806,7 +813,7 @@ class Cluster:
 
     def dynamic_vms_on(self, node: NodeId) -> Iterator[VirtualMachine]:
         """Return the VMs of a node that have Dynamic Memory enabled, in no particular order."""
-        return map(self.vms.__getitem__, self._vms_on.get(node, {}).keys() & self._dynamic_vms.keys())
+        return map(self.vms.__getitem__, sorted(self._vms_on.get(node, {}).keys() & self._dynamic_vms.keys()))
 
     def vms_with_surplus_on(self, node: NodeId) -> frozenset[VmId]:
         """Return the VMs of a node that have a surplus of Dynamic Memory."""

@@ -203,10 +203,9 @@ def _has_same_settings(before: VirtualMachine, vm: VirtualMachine) -> bool:
     """Return whether the settings of a VM are unchanged for the processor and memory tables."""
     return (
         before.vcpus == vm.vcpus
-        and before.memory is vm.memory
-        and before.scheduling is vm.scheduling
-        and before.guest is vm.guest
-        and before.load is vm.load
+        # A tuple compares its items by identity first, which is quick. Identity alone would differ after reopening.
+        and (before.memory, before.scheduling, before.guest, before.load)
+        == (vm.memory, vm.scheduling, vm.guest, vm.load)
     )
 
 
@@ -355,7 +354,7 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
 def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = False, is_full: bool = False) -> None:
     """Pause a VM that can't write to its disks. It keeps its memory (paused-critical).
 
-    `lacks_room`: its disks can't grow, and it has to be resumed. `is_full`: its volume is full, and it resumes itself.
+    `lacks_room`: its disks can't grow, and it has to be resumed. `is_full`: its volume is full.
     """
     record = replace(world.cluster.vms[vm], state=VmState.PAUSED_CRITICAL, lacks_room=lacks_room)
     keep_vm(world, record)
