@@ -59,7 +59,7 @@ from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.storage.shared_volumes import AddSharedVolume, CreateLun
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
-from hvgui.requests.vms.settings import RenameVm
+from hvgui.requests.vms.settings import RenameVm, SetAutomaticActions
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot
 
 KEPT_IF_OMITTED = {
@@ -196,6 +196,8 @@ def _read_request(kind: type[Request], table: Table, record: ClusterRecord, vm: 
         value = reader(table, record, vm) if reader else read_field(table, field.name, field.type, record)
         if value is None and vm is not None and field.name in KEPT_IF_OMITTED:
             value = getattr(vm, KEPT_IF_OMITTED[field.name])
+        if value is None and vm is not None and kind is SetAutomaticActions:
+            value = getattr(vm.automatic, field.name)
         if other_key := kind.may_be_omitted.get(field.name):
             if value is None and not table.text(other_key):
                 raise table.error(f"'{key_of(field.name)}' is missing. Give either it or '{other_key}'.")

@@ -368,7 +368,8 @@ def read_load(table: Table, before: Load) -> Load:
     inner = table.table("load")
     if inner is None:
         return before
-    load = Load(
+    load = replace(
+        before,
         cpu=_read_curve(inner, "cpu", before.cpu),
         memory=_read_curve(inner, "memory", before.memory),
         disk_iops=_read_curve(inner, "disk_iops", before.disk_iops),
@@ -390,13 +391,19 @@ def _read_vm_memory(table: Table, before: MemorySettings | None) -> MemorySettin
         size = table.size("memory")
         if size is None:
             return table.needed("memory", before)
-        return MemorySettings(_checked_memory_bytes(table, "memory", size))
+        static = MemorySettings(_checked_memory_bytes(table, "memory", size))
+        return static if before is None else replace(static, buffer_percent=before.buffer_percent, weight=before.weight)
     inner = table.needed("memory", table.table("memory"))
     startup = inner.size("startup")
     if startup is None:
         startup = inner.needed("startup", None if before is None else before.startup_bytes)
-    usual = MemorySettings(_checked_memory_bytes(inner, "startup", startup))
+    usual = replace(before or MemorySettings(startup), startup_bytes=_checked_memory_bytes(inner, "startup", startup))
     settings = with_given_fields(inner, usual, *MemorySettings.__struct_fields__[1:])
+    # A new startup memory takes along the limits that it passes, unless the table has those too.
+    if settings.maximum_bytes and not inner.has("maximum"):
+        settings = replace(settings, maximum_bytes=max(settings.maximum_bytes, settings.startup_bytes))
+    if not inner.has("minimum"):
+        settings = replace(settings, minimum_bytes=min(settings.minimum_bytes, settings.startup_bytes))
     inner.close()
     return settings
 

@@ -38,7 +38,7 @@ _LEVELS = {BalancerLevel.LOW: 1, BalancerLevel.MEDIUM: 2, BalancerLevel.HIGH: 3}
 
 
 class SetLoadWatch(JoinedRequest, frozen=True, tag="set-load-watch"):
-    """Set how load balancing watches the nodes, and what it does.
+    """Set how load balancing watches the nodes, and what it does; an omitted key gets its default.
 
     Windows has this since 2016. On earlier releases, it's an extension of hvgui.
     """

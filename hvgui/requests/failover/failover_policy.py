@@ -91,7 +91,7 @@ class _PolicyRequest(JoinedRequest, frozen=True):
 
 
 class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
-    """Set the possible owners of a VM, and its preferred owners in their order."""
+    """Set the possible owners of a VM, and its preferred owners in their order; an omitted list is cleared."""
 
     title_text = "Set the owners of {vm}"
 
@@ -273,7 +273,7 @@ class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
 
 
 class SetGroupSet(JoinedRequest, frozen=True, tag="set-group-set"):
-    """Create a set of VMs that starts after other sets. An existing set with the same name is replaced."""
+    """Create or replace a set of VMs that starts after other sets; an omitted key gets its default."""
 
     needs_cluster = True
     facts: ClassVar[Facts] = {Topic.GROUP_SETS: ("no-such-set",)}

@@ -65,7 +65,7 @@ _ACCOUNT = re.compile(r"[a-z0-9]{3,24}")
 
 
 class SetQuorum(JoinedRequest, frozen=True, tag="set-quorum"):
-    """Configure the quorum settings of the cluster: the quorum model and its witness."""
+    """Configure the cluster's quorum model and its witness anew; an omitted key gets its default."""
 
     needs_cluster = True
     facts: ClassVar[Facts] = {Topic.NETWORKS: (), Topic.NETWORK_STATES: ()}
