@@ -106,3 +106,17 @@ def test_another_subnet_is_named_in_both_directions(
     warned = [to for to in problems if any("SET is in another subnet" in problem.message for problem in problems[to])]
     assert warned == warned_targets
     assert any("another subnet" in problem.message for problem in DrainNode(NodeId(owner)).check(cluster))
+
+
+@pytest.mark.parametrize("host_shares", [True, False])
+def test_imported_switch_without_an_address_of_the_host_is_in_no_known_subnet(host_shares: bool) -> None:
+    record = with_two_subnets(0, "10.120.0.9", 120).record()
+    switch = replace(record.switches[0], host_shares=host_shares)
+    links = record.links if host_shares else tuple(replace(link, adapter="") for link in record.links)
+    cluster = Cluster(replace(record, switches=(switch,), links=links, collected="2026-03-02T08:00:00Z"))
+
+    problems = LiveMigrate(VmId(0), BRANCH_NODES[0]).check(cluster)
+
+    assert (
+        any("subnet" in problem.message or "isn't connected" in problem.message for problem in problems) == host_shares
+    )

@@ -10,6 +10,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_name, switch_named
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NetworkId, NodeId
 
 
@@ -30,8 +31,14 @@ def networks_of_switch(cluster: Cluster, name: str) -> dict[NodeId, NetworkId]:
 
 
 def needed_network(cluster: Cluster, vm: VirtualMachine, adapter: NetworkAdapter) -> NetworkId | None:
-    """Return the network in which an adapter's address works: that of the guest's address, or else of its node."""
+    """Return the network in which an adapter's address works: that of the guest's address, or else of its node.
+
+    None: it needs no network of the cluster.
+    """
     name = switch_name(cluster, adapter)
+    switch = switch_named(cluster, name)
+    if switch is not None and not switch.host_shares and is_imported(cluster):
+        return None  # The hosts have no address on it, so an import can only guess its network.
     by_node = networks_of_switch(cluster, name)
     networks = set(by_node.values())
     if adapter.network is None or len(networks) < 2:
@@ -40,7 +47,6 @@ def needed_network(cluster: Cluster, vm: VirtualMachine, adapter: NetworkAdapter
     for network in sorted(networks):
         if any(_is_in_subnet(address, cluster.networks[network].address) for address in vm.reported.addresses or ()):
             return network
-    switch = switch_named(cluster, name)
     is_in_vlan_of_host = switch is not None and adapter.vlan == switch.host_vlan
     return by_node.get(vm.owner, adapter.network) if is_in_vlan_of_host else adapter.network
 
