@@ -41,6 +41,8 @@ _RECHECK_MS_PER_VM = 5
 """Checking one VM takes a quarter of a millisecond, and checks may use a twentieth of the window's time."""
 _RATING_SECONDS = 15
 """How long the stars of the other nodes stay while only loads drift. The chosen node is checked more often."""
+_OLD_MEMORY_SECONDS = 6
+"""The same while the chosen node's row differs from the bar of its memory."""
 _MAIN_STRETCH = 100
 _MEMORY_BAR_PIXELS = 80
 _VIDEO_STRIP_PIXELS = 120
@@ -134,8 +136,8 @@ class MigratePage(Page):
         if self._has_changed:
             self.planner.forget_refusals()
         self.planner.refresh(self.form.choices)
-        is_rating_old = is_drift_due(bridge.pace, bridge.time_ns - self._rated_ns, _RATING_SECONDS)
-        is_rating_old = is_rating_old or self.form.shows_old_memory
+        wait_seconds = _OLD_MEMORY_SECONDS if self.form.shows_old_memory else _RATING_SECONDS
+        is_rating_old = is_drift_due(bridge.pace, bridge.time_ns - self._rated_ns, wait_seconds)
         if not (self._has_changed or is_rating_old or self._problem_codes() != codes_before):
             return
         if self.form.is_rating:
