@@ -276,7 +276,7 @@ class FailureRules(msgspec.Struct, frozen=True):
     file_shares: bool = False
     """VMs can be stored on SMB 3 shares."""
     full_volume_pauses_all: bool = True
-    """Below 200 MB of free space, all VMs whose disks grow there pause, and later resume automatically.
+    """Below 200 MB of free space, all VMs whose disks grow there pause.
 
     If False, only the VM whose disk can't grow pauses, until a user resumes it.
     """
@@ -291,6 +291,8 @@ class FailureRules(msgspec.Struct, frozen=True):
     """The delay before Windows restarts a crashed Cluster service. An estimate."""
     hard_affinity_rules: bool = True
     """After a failure, a VM stays off rather than breaking an affinity rule. Not known for certain."""
+    full_volume_needs_resume: bool = False
+    """Whether the VMs of `full_volume_pauses_all` wait for a user too, instead of resuming once there is space."""
 
 
 class Profile(msgspec.Struct, frozen=True):
@@ -466,6 +468,7 @@ _2012_R2_FAILURES = FailureRules(
     dynamic_witness=True,
     file_shares=True,
     drains_on_stop=True,
+    full_volume_needs_resume=True,
 )
 _2016_FAILURES = replace(
     _2012_R2_FAILURES,

@@ -224,7 +224,8 @@ def _pause_or_resume(world: World, vm: VirtualMachine, lost: str) -> None:
     cause = lost or full_storage(world.cluster, vm)
     runs_without = bool(lost) and vm.state is VmState.RUNNING and not pauses_without_storage(world.cluster, vm)
     if cause and vm.state is VmState.RUNNING and not runs_without:
-        record_updates.stop_critical(world, vm_id, cause, is_full=not lost)
+        needs_resume = not lost and world.cluster.profile.failures.full_volume_needs_resume
+        record_updates.stop_critical(world, vm_id, cause, lacks_room=needs_resume, is_full=not lost)
     if not lost:
         world.waiting_for_disk.pop(vm_id, None)
     elif vm_id not in world.waiting_for_disk and (runs_without or _is_paused_critical(world, vm_id)):

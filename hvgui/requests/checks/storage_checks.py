@@ -54,7 +54,7 @@ MANUAL_START_FROM = 12
 def full_storage(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return why a lack of space keeps the VM paused, as a clause, or an empty string.
 
-    From 2016 on, that lasts until the VM is resumed.
+    From 2012 R2 on, that lasts until the VM is resumed.
     """
     if vm.lacks_room:
         return without_room(cluster, vm) or "its disks had no room to grow"
@@ -68,7 +68,7 @@ def full_storage(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def without_room(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return where a disk of the VM has no space to grow, as a sentence fragment. Empty if all have space."""
-    place = _place_below(cluster, vm, _bytes_to_continue(vm))
+    place = _place_below(cluster, vm, _bytes_to_continue(cluster, vm))
     return f"{place} has no room for its disks to grow" if place else ""
 
 
@@ -77,13 +77,14 @@ def full_place(cluster: Cluster, vm: VirtualMachine) -> str:
     if cluster.profile.failures.full_volume_pauses_all:
         return _place_below(cluster, vm, CRITICAL_FREE_BYTES)
     if vm.lacks_room:
-        return _place_below(cluster, vm, _bytes_to_continue(vm))
+        return _place_below(cluster, vm, _bytes_to_continue(cluster, vm))
     return ""
 
 
-def _bytes_to_continue(vm: VirtualMachine) -> int:
+def _bytes_to_continue(cluster: Cluster, vm: VirtualMachine) -> int:
     """Return the free space that a paused VM needs. A real one was paused although a few blocks may have been left."""
-    return CRITICAL_FREE_BYTES if vm.read_fault is ReadFault.NO_ROOM else BLOCK_BYTES
+    pauses_early = vm.lacks_room and cluster.profile.failures.full_volume_pauses_all
+    return CRITICAL_FREE_BYTES if pauses_early or vm.read_fault is ReadFault.NO_ROOM else BLOCK_BYTES
 
 
 def remedy_for_lack_of_room(cluster: Cluster, vm: VirtualMachine) -> str:

@@ -171,6 +171,20 @@ def test_space_freed_by_another_vm_resumes_waiting_vms() -> None:
     assert "runs-on" in lab.codes
 
 
+def test_on_2012_r2_vms_wait_for_a_user_although_there_is_space_again() -> None:
+    record = storage_record(busy_guest(0, growth=10 * MIB), replace(busy_guest(1), state=VmState.OFF, assigned_bytes=0))
+    volumes = (replace(record.volumes[0], size_bytes=30 * GIB, used_bytes=29 * GIB), *record.volumes[1:])
+    lab = Lab(replace(record, volumes=volumes, profile=PROFILES["2012 R2"]))
+    lab.until(300.0)
+    assert [one.code for one in ResumeVm(VM).check(lab.world.cluster)] == ["no-room"]
+    lab.ask(RemoveDisk(VmId(1), lab.world.cluster.vms[VmId(1)].disks[0].slot, delete_file=True))
+    lab.until(400.0)
+    assert lab.vm.state is VmState.PAUSED_CRITICAL
+    lab.ask(ResumeVm(VM))
+    lab.until(420.0)
+    assert lab.vm.state is VmState.RUNNING
+
+
 def test_from_2016_on_full_volume_pauses_only_growing_vms_until_resumed_manually() -> None:
     """The other VM on the volume writes no new data, so it keeps running although the volume is full."""
     vms = (busy_guest(0, growth=10 * MIB), busy_guest(1, growth=0.0))

@@ -38,7 +38,8 @@ def _with_cause(cluster: Cluster, read: VirtualMachine) -> VirtualMachine:
         return replace(vm, is_failed=False, pending="")
     without_space = replace(vm, read_fault=ReadFault.NO_ROOM)
     if vm.state is VmState.PAUSED_CRITICAL and without_room(cluster, without_space):
-        return replace(without_space, lacks_room=not cluster.profile.failures.full_volume_pauses_all)
+        rules = cluster.profile.failures
+        return replace(without_space, lacks_room=rules.full_volume_needs_resume or not rules.full_volume_pauses_all)
     return _with_unknown_cause(cluster, vm, ReadFault.CRITICAL)
 
 
