@@ -1,6 +1,5 @@
 """Holds the rule on what a job leaves behind to what then happens in the lab, with and without the job.
 
-The guests' days are played in an hour, because the engine calculates every second while a node is short of memory.
 `tests/bench/searches/afterward.py` counts the same for many more seeds.
 """
 
@@ -8,22 +7,41 @@ from __future__ import annotations
 
 import pytest
 
-from tests.harness.answers.left_behind import Agreement, compare_with_lab
+from hvgui.cluster.results.afterward import StandingQuestion
+from tests.harness.answers.afterward_law import Agreement, compare_with_lab
+from tests.harness.answers.tight_cases import KINDS
 from tests.harness.long_form import short_or_long
 
+_CASES = [
+    pytest.param(kind, seed, id=f"{kind}-{seed}")
+    for kind in KINDS
+    for seed in range(short_or_long(2, 10) if kind.endswith("series") else short_or_long(10, 40))
+]
 
-@pytest.mark.quick_cases("9", "12", "27")
-@pytest.mark.parametrize("seed", range(short_or_long(48, 300)))
-def test_job_warns_exactly_if_it_then_does_harm(seed: int) -> None:
-    agreements = compare_with_lab(seed)
 
-    assert Agreement.HARM_AFTER_GREEN not in agreements.values(), agreements
-    assert Agreement.NO_HARM_AFTER_AMBER not in agreements.values(), agreements
+@pytest.mark.quick_cases("sites-3", "failover-1", "storage-6", "processors-series-0", "space-0")
+@pytest.mark.parametrize(("kind", "seed"), _CASES)
+def test_job_warns_exactly_if_it_then_does_harm(kind: str, seed: int) -> None:
+    comparisons = compare_with_lab(kind, seed)
+
+    assert [comparison for comparison in comparisons if comparison.agreement.is_wrong] == []
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("seed", "code"), [(22, "ends-failover"), (7, "short-at-peak"), (12, "space-runs-out")])
-def test_random_cases_include_each_kind_of_harm(seed: int, code: str) -> None:
-    agreements = {question.value: agreement for question, agreement in compare_with_lab(seed).items()}
+@pytest.mark.parametrize(
+    ("kind", "seed", "question"),
+    [
+        ("memory", 0, StandingQuestion.MEMORY),
+        ("failover", 1, StandingQuestion.FAILOVER),
+        ("flawed", 9, StandingQuestion.FAILOVER),
+        ("sites", 3, StandingQuestion.SITE),
+        ("processors", 11, StandingQuestion.PROCESSORS),
+        ("storage", 6, StandingQuestion.STORAGE),
+        ("space", 0, StandingQuestion.SPACE),
+        ("processors-series", 0, StandingQuestion.PROCESSORS),
+    ],
+)
+def test_random_cases_include_each_kind_of_harm(kind: str, seed: int, question: StandingQuestion) -> None:
+    agreements = {(comparison.question, comparison.agreement) for comparison in compare_with_lab(kind, seed)}
 
-    assert agreements[code] is Agreement.HARM_AFTER_AMBER
+    assert (question, Agreement.HARM_AFTER_AMBER) in agreements
