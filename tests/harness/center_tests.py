@@ -19,6 +19,7 @@ _WHOLE = (
     "gui/features/vms/",
     "stories/test_four_dialogs.py",
     "stories/test_afterward.py",
+    "stories/test_afterward_pictures.py",
     "stories/migration/",
     "stories/storage/test_add_disk.py",
     "stories/vms/test_dynamic_memory_dialog.py",

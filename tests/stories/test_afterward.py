@@ -113,7 +113,7 @@ def test_disk_after_which_a_vm_pauses_shows_the_space(user_in) -> None:
     sees_warning(user, dialog, SPACE)
 
     assert dialog.banner.afterward.shown_texts == ["Volume1 lasts 30 hours, instead of 2 days"]
-    user.until(lambda: dialog.graphs.graph.view.name == "volume_free_bytes")
+    assert dialog.pictures.view.space.isVisible()
 
 
 @pytest.mark.thorough

@@ -23,7 +23,6 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.rating import Rating
@@ -491,15 +490,6 @@ class Job(QObject, Generic[D]):
         if draft.obstacle or draft.input_error or draft.is_checking:
             return None
         return self.forecast_harm() if draft.requests else NO_HARM
-
-    @final
-    def warns_of(self, question: StandingQuestion) -> bool:
-        """Return whether the row Afterward warns on a question. The last forecast counts until the next has come."""
-        answers = self.afterward.answers
-        if self.phase is JobPhase.DRAFTING:
-            preview = self.forecast.preview
-            answers = () if preview is None or preview.harm is None else preview.harm.afterward
-        return any(answer.question is question and answer.warns for answer in answers)
 
     @final
     def helped_vms(self) -> frozenset[VmId]:

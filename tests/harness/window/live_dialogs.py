@@ -43,6 +43,7 @@ def _click_entry(qtbot, menu, entry):
 
 def chart_of(dialog, view=""):
     """Return the large graph of a job, after a click on one of its views."""
+    dialog.pictures.show_live_graph()
     graph = dialog.findChild(JobGraph)
     dialog.redraw()
     if view in graph.buttons:

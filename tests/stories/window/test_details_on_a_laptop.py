@@ -19,6 +19,7 @@ def test_axes_stay_in_view(app, qtbot, command):
     run_command(app, command)
     qtbot.waitUntil(lambda: any(dialog.isVisible() for dialog in app.window.findChildren(JobDialog)))
     dialog = app.window.findChild(JobDialog)
+    dialog.pictures.show_live_graph()
     dialog.resize(960, 620)
     details = dialog.answer.details
     qtbot.wait_for_answers()

@@ -18,6 +18,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import finish_assemblies
+from hvgui.gui.jobs.afterward.opener import PictureOpener
+from hvgui.gui.jobs.afterward.titles import JobSides
 from hvgui.gui.jobs.answers.rated_answer import rated_answer, why_no_afterward
 from hvgui.gui.jobs.answers.sent_answer import sent_answer
 from hvgui.gui.jobs.answers.unknowns import Offer, offer_for, with_unknowns
@@ -82,6 +84,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self.job = job
         self.bridge = job.bridge
         self._is_open = False
+        self._was_drafting = job.phase is JobPhase.DRAFTING
         self._vm_names = [vm_name(job.cluster, vm) for vm in job.vms[:1]]
         self._shown_draft: Draft | None = None
         self._shown_commands: Copyable | None = None
@@ -104,6 +107,8 @@ class JobDialog(GraphDialog, Generic[J]):
         self.refusal.cure_chosen.connect(self.apply_fix)
         self.answer.column.insertWidget(self.answer.column.indexOf(graphs), self.refusal, 1)
         self._refusal_revision = 0
+        self.pictures = PictureOpener(job, self.answer, graphs)
+        self.pictures.moved.connect(self._draw_if_open)
         self._cure_search = CureSearch(job, self)
         self._cure_search.found.connect(self.redraw_soon)
         self._refused_dialog: QDialog | None = None
@@ -113,12 +118,7 @@ class JobDialog(GraphDialog, Generic[J]):
         if self.offers_copy_result:
             self._copy_result = CopyResultButton(self.answer, self.result_caption, self)
             self.buttons.add_own(self._copy_result)
-        self.buttons.reserve_width([tr(job.send_text), anyway(job.verb)])
-        self.buttons.main.clicked.connect(self.accept)
-        self.buttons.again.clicked.connect(job.start_over)
-        self.buttons.real_step.clicked.connect(self._ask_for_real_step)
-        self.buttons.stop.clicked.connect(self.cancel_job)
-        self.buttons.skip.clicked.connect(job.skip_ahead)
+        self._connect_buttons()
         if self.has_afterward:
             self.banner.keep_room_for_afterward()
         self.speed_up: JobSpeedUp | None = None
@@ -127,6 +127,15 @@ class JobDialog(GraphDialog, Generic[J]):
             self.speed_up = JobSpeedUp(job, context.cluster_view, self)
             self.buttons.speed_up.clicked.connect(self.speed_up.set_wanted)
         self.lay_out(self.buttons)
+
+    def _connect_buttons(self) -> None:
+        job = self.job
+        self.buttons.reserve_width([tr(job.send_text), anyway(job.verb)])
+        self.buttons.main.clicked.connect(self.accept)
+        self.buttons.again.clicked.connect(job.start_over)
+        self.buttons.real_step.clicked.connect(self._ask_for_real_step)
+        self.buttons.stop.clicked.connect(self.cancel_job)
+        self.buttons.skip.clicked.connect(job.skip_ahead)
 
     @property
     def opening_size(self) -> QSize:
@@ -191,6 +200,10 @@ class JobDialog(GraphDialog, Generic[J]):
         if brief.rating is not Rating.BAD:
             return None
         return place_out_of_space(self.job.cluster, self.job.harm())
+
+    def job_sides(self) -> JobSides:
+        """Return what the pictures of the row Afterward call the cluster with and without the job."""
+        return JobSides(tr("With the change"), tr("Without the change"))
 
     def result_caption(self) -> ResultCaption:
         """Return what stands above a copied result."""
@@ -298,6 +311,10 @@ class JobDialog(GraphDialog, Generic[J]):
         else:
             self._show_answer()
 
+    def _draw_if_open(self) -> None:
+        if self._can_show_job:
+            self.draw()
+
     def _show_refusal(self) -> None:
         job = self.job
         refused = None
@@ -308,10 +325,16 @@ class JobDialog(GraphDialog, Generic[J]):
             refused = None
         if refused != self.refusal.refused or self.bridge.revision != self._refusal_revision:
             self._refusal_revision = self.bridge.revision
+            was_shown = not self.refusal.isHidden()
             self.refusal.show_refusal(job.cluster, refused)
+            if was_shown == self.refusal.isHidden():
+                self._follow_answer_with_picture()
         is_waiting = job.phase is JobPhase.DRAFTING and (job.draft.is_checking or job.forecast.is_coming)
         is_outdated = self.pictures_refusals and is_waiting and job.forecast.preview is not None
         self.refusal.dim_usual_picture(has_refused_field=bool(job.draft.input_error), is_outdated=is_outdated)
+
+    def _follow_answer_with_picture(self) -> None:
+        self.pictures.follow(self.job_sides(), is_refusal_shown=not self.refusal.isHidden())
 
     def _on_change(self) -> None:
         """The buttons follow at once, so that a click never meets an outdated one. The graphs can wait."""
@@ -403,6 +426,7 @@ class JobDialog(GraphDialog, Generic[J]):
         offer = self._offer_to_extend() or offer
         if brief != self.answer.brief:
             self.answer.show_brief(brief)
+        self._follow_answer_with_picture()
         self.guess.show_range(self.job.time_range or self.job.drawn_range)
         if offer is None:
             self.banner.withdraw_remedy()
@@ -443,6 +467,9 @@ class JobDialog(GraphDialog, Generic[J]):
             return
         if self.job.phase is JobPhase.SENT:
             self._focus_for_phase()
+        if self._was_drafting and self.job.phase is not JobPhase.DRAFTING:
+            self.pictures.show_live_graph()
+        self._was_drafting = self.job.phase is JobPhase.DRAFTING
         self.show_phase()
 
     def _return_to_form(self, was_done: bool) -> None:

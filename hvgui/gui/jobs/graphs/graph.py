@@ -36,6 +36,8 @@ _ROUTE_PLOT_HEIGHT = 120
 """Below the cards of a route, this much fits on a laptop's screen of 1280x672."""
 _MIN_PAIR_HEIGHT = 2 * 120 + 36
 """Two graphs of 120 pixels, and the row of buttons."""
+_LINES_AROUND_PLOT = 6
+"""The height of the cards of a route, a title and a time axis, in lines of text."""
 _NO_TITLE = QSize(1, 1)
 """The selected button is the graph's title."""
 
@@ -80,6 +82,11 @@ class JobGraph(QWidget):
         self._allows_bar = True
         parts = (self._top_row, self._space_title, self.space, (self.charts, 1), self.note)
         self.setLayout(vbox(*parts, margins=0, spacing=_SPACING))
+
+    @property
+    def usual_height(self) -> int:
+        """The height with one plot of the usual size, whichever views the job has at the moment."""
+        return MAIN_PLOT_HEIGHT + _LINES_AROUND_PLOT * self.fontMetrics().height()
 
     @property
     def bar_height(self) -> int:

@@ -9,7 +9,6 @@ from functools import partial
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.devices import Device, DeviceKind
 from hvgui.cluster.results.job_route import JobRoute
 from hvgui.cluster.results.slow_disks import format_wait
@@ -203,7 +202,6 @@ def with_space(
 ) -> list[GraphView]:
     """Return the views and that of the free space, which is preferred if the job leaves too little of it."""
     is_scarce = any(figure.rating is not None for figure in space_figures(job.cluster, place, change))
-    is_scarce = is_scarce or job.warns_of(StandingQuestion.SPACE)
     space = [replace(view, is_preferred=is_scarce) for view in space_views(job, place, change)]
     return [*views, *space]
 

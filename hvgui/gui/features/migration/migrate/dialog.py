@@ -29,6 +29,7 @@ from hvgui.gui.features.migration.migrate.page import MigratePage, title_of
 from hvgui.gui.features.migration.migrate.refused_plan import find_fix, refusal_of
 from hvgui.gui.features.migration.migrate.several_vms_mode import SeveralVmsMode
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
+from hvgui.gui.jobs.afterward.titles import JobSides
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
@@ -148,6 +149,11 @@ class MigrateDialog(JobDialog[MigrateJob]):
             self._plain_brief = brief
             self._brief_with_guesses = with_guesses(brief, self.job.cluster)
         return self._brief_with_guesses
+
+    def job_sides(self) -> JobSides:
+        if self.job.is_for_several:
+            return JobSides(tr("With the migrations"), tr("Without the migrations"))
+        return JobSides(tr("With the migration"), tr("Without the migration"))
 
     def refusal_in_view(self) -> RefusedRequest | None:
         """Of several VMs, that is the selected one's."""

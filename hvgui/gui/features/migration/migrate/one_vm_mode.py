@@ -66,7 +66,7 @@ class OneVmMode(QObject):
             self._page.show_draft(scene, self._graphs.steps)
         else:
             self._page.show_progress(scene, self._graphs.steps)
-        self._graphs.setVisible(self._dialog.refusal.isHidden())
+        self._graphs.setVisible(self._dialog.refusal.isHidden() and not self._dialog.pictures.hides_live_graph)
 
     def _draw_measured(self) -> None:
         measured = self._job.measured()
@@ -75,7 +75,7 @@ class OneVmMode(QObject):
             return
         self._page.show_measured(measured)
         self._graphs.show_measured(measured)
-        self._graphs.show()
+        self._graphs.setVisible(not self._dialog.pictures.hides_live_graph)
 
     def hide(self) -> None:
         """Show no migration, neither in the graphs nor on the left side."""

@@ -71,7 +71,7 @@ class SeveralVmsMode(QObject):
         if job.phase is JobPhase.DRAFTING and (scene := job.scene()) is not None:
             self._page.show_draft(scene, ())
         self._vm_row.hide()
-        self.overview.show()
+        self.overview.setVisible(not self._dialog.pictures.hides_live_graph)
         self.overview.draw_picture(moves)
         self.overview.draw_graph(moves, job.forecast_ns)
 
@@ -86,7 +86,7 @@ class SeveralVmsMode(QObject):
             cancel = ButtonState(tr("&Cancel {vm}", vm=escape_mnemonic(name)), job.why_not_cancel_vm(job.shown_vm))
         show_button_state(self.cancel_one, cancel)
         self.show_all.setVisible(self._is_vm_opened or bool(job.draft.requests))
-        self._vm_row.show()
+        self._vm_row.setVisible(not self._dialog.pictures.hides_live_graph)
         self.overview.hide()
 
     def _open_move(self, move: VmMove) -> None:
@@ -96,6 +96,7 @@ class SeveralVmsMode(QObject):
         if vm in self._job.vms:
             self._is_vm_opened = True
             self._page.keep_vm(vm)
+            self._dialog.pictures.show_live_graph()
             self._dialog.redraw()
             self.show_all.setFocus()
 

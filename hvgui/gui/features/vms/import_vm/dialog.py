@@ -19,6 +19,7 @@ from hvgui.gui.features.vms.import_vm.import_types import title_of
 from hvgui.gui.features.vms.import_vm.job import CountFix, ImportDraft, ImportJob, NodeFix, PlaceFix
 from hvgui.gui.features.vms.import_vm.screen import original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
+from hvgui.gui.jobs.afterward.titles import JobSides
 from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.copying.copy_result import ResultCaption
 from hvgui.gui.jobs.dialogs.button_row import show_button_state
@@ -110,6 +111,7 @@ class ImportDialog(JobDialog[ImportJob]):
         graphs = ImportGraphs(job, page.form.source, picture.viewport())
         picture.set_content(graphs)
         self.answer.keep_room_for_picture(graphs.height_without_bar)
+        self.pictures.share_with(graphs.graph, graphs.column, graphs.live_height)
         graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
         self._left_side = page
         self.form = page.form
@@ -158,6 +160,11 @@ class ImportDialog(JobDialog[ImportJob]):
 
     def draft_brief(self) -> Brief:
         return answer_of(self.job)
+
+    def job_sides(self) -> JobSides:
+        if len(self.job.draft.plan.copies) > 1:
+            return JobSides(tr("With the copies"), tr("Without the copies"))
+        return JobSides(tr("With the copy"), tr("Without the copy"))
 
     def result_caption(self) -> ResultCaption:
         return super().result_caption()._replace(outcome=tuple(list_new_ids(self.job)))

@@ -60,7 +60,8 @@ class ImportGraphs(QWidget):
             self.tabs.addTab(title)
             self._pages.addWidget(page)
         self.graph = JobGraph(job, self)
-        self.setLayout(vbox(self.tabs, (self._pages, 1), (self.graph, 1), margins=0, spacing=6))
+        self.column = vbox(self.tabs, (self._pages, 1), (self.graph, 1), margins=0, spacing=6)
+        self.setLayout(self.column)
         self.graph.view_selected.connect(self.draw)
         self.tabs.currentChanged.connect(self.draw)
         self.vm_list.tree.itemDoubleClicked.connect(self._show_identity)
@@ -85,6 +86,10 @@ class ImportGraphs(QWidget):
         """Return the least height. Below the cards, the bar of the space gives way before the graph would be cut."""
         bar_height = 0 if self.graph.space.isHidden() else self.graph.bar_height
         return unscrolled_height(self) - bar_height
+
+    def live_height(self) -> int:
+        """Return what the cards and the live graph need above another picture."""
+        return self.cards.sizeHint().height() + self.graph.usual_height + 2 * self.column.spacing()
 
     def _fit_bar(self) -> None:
         if (viewport := self.parentWidget()) is not None:

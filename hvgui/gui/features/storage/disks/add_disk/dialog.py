@@ -11,8 +11,10 @@ from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.features.storage.disks.add_disk.graphs import AddDiskGraphs
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.steps import steps_of
+from hvgui.gui.jobs.afterward.titles import JobSides
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import unscrolled_height
 from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
@@ -46,9 +48,20 @@ class AddDiskDialog(JobDialog[AddDiskJob]):
     def __init__(self, context: CommandContext, job: AddDiskJob, form: AddDiskForm, graphs: AddDiskGraphs) -> None:
         super().__init__(context, job, form, PictureArea(graphs))
         self.keep_room_for(graphs.graph.charts, lambda: unscrolled_height(graphs))
+        self.pictures.share_with(graphs.graph, graphs.column, graphs.live_height)
         self.form = form
         self.graphs = graphs
         graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
+
+    def prepare(self) -> None:
+        super().prepare()
+        if self.job.phase is JobPhase.DRAFTING and not self.job.added.writing_bytes:
+            self.pictures.choice.begin_with_space()
+
+    def job_sides(self) -> JobSides:
+        if len(self.job.added.disks) > 1:
+            return JobSides(tr("With the disks"), tr("Without the disks"))
+        return JobSides(tr("With the disk"), tr("Without the disk"))
 
     def read_draft(self) -> AddDiskDraft:
         return self.form.read_draft()

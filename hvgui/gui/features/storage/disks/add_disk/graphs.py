@@ -45,8 +45,13 @@ class AddDiskGraphs(QWidget):
         """
         why = tr("There is no graph, because the load and the free space weren't read.")
         self._why_no_graph = WrappedLabel(why, self, tone=Ink.MUTED)
-        self.setLayout(vbox(self.slots, self.guest, self._why_no_graph, (self.graph, 1), margins=0, spacing=10))
+        self.column = vbox(self.slots, self.guest, self._why_no_graph, (self.graph, 1), margins=0, spacing=10)
+        self.setLayout(self.column)
         self.graph.view_selected.connect(self.draw)
+
+    def live_height(self) -> int:
+        """Return what the slots and the live graph need above another picture."""
+        return self.slots.sizeHint().height() + self.graph.usual_height + 2 * self.column.spacing()
 
     def draw(self) -> None:
         """Show the job as it is now."""
