@@ -26,7 +26,7 @@ class Job(NamedTuple):
 class Case(NamedTuple):
     lab: Lab
     jobs: tuple[Job, ...]
-    """They are done one after the other."""
+    """The jobs are done one after the other."""
     hours: float
     """How long the lab has to run for each guest to have its peak."""
 

@@ -32,7 +32,7 @@ SAME_LOOK = 0.002
 class MarginChart(PaintedGraph):
     """A use over time beside its limit. A subclass sets the attributes below, and paints its curves.
 
-    Its items are the numbers of `moments`. One key moves through `columns` of them with Up and Down.
+    The items are the numbers of `moments`. One key moves through `columns` of them with Up and Down.
     """
 
     def __init__(self, name: str, parent: QWidget) -> None:
@@ -40,11 +40,11 @@ class MarginChart(PaintedGraph):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setMouseTracking(True)
         self.lines: tuple[LineStyle, ...] = ()
-        """What its legend has."""
+        """The entries of the legend."""
         self.span = (0.0, 1.0)
         self.now = 0.0
         self.moments: Sequence[float] = ()
-        """Where it can be read. These three are in the subclass's unit of time."""
+        """Where the curves can be read. These three are in the subclass's unit of time."""
         self.top = 1.0
         self.value_ticks: Ticks = []
         self.limit = 1.0

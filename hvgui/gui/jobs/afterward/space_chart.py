@@ -49,7 +49,7 @@ _GAP = 6
 
 
 class SpaceChart(MarginChart):
-    """Its moments are days from now. What lies ahead is dashed, as in every graph."""
+    """The moments are days from now. What lies ahead is dashed, as in every graph."""
 
     columns = _READINGS_PER_STEP
 

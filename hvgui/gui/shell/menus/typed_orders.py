@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 _MAX_WORDS = 10
 _LINKING_WORDS = frozenset({"to", "on", "of", "for", "from", "the", "vm", "node", "host", "volume", "-name", "-vmname"})
-"""They stand before a name, and may or may not belong to the command: `add disk to`, `shut down node`."""
+"""Words before a name, which may or may not belong to the command: `add disk to`, `shut down node`."""
 
 
 class TypedOrder(NamedTuple):
