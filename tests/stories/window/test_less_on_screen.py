@@ -72,7 +72,8 @@ def test_blackout_stays_until_an_input_changes(qtbot, app):
     job.forecast.renew()
     user.until(lambda: job.preview is not earlier)
     dialog.redraw()
-    assert dialog.answer.brief.figures[1].value == dialog.graphs.passes.bars[-1].below == held, seconds
+    assert dialog.answer.brief.figures[1].value == f"≈ {held}", seconds
+    assert dialog.graphs.passes.bars[-1].below == held
     link = user.cluster.links[0, 0]
     app.bridge.submit(SetLinkSpeed(*link.key, 1.0001 * link.bytes_per_second))
     user.until(lambda: dialog.answer.brief.figures_text.endswith(f" {fresh} blackout"))

@@ -42,7 +42,7 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
     ("changes", "kind", "sentence", "tone"),
     [
         ({}, LIVE, "Clients won't notice: ≈ 120 ms blackout", "good"),
-        ({"blackout_seconds": Span(0.4, 0.3, 1.5)}, LIVE, "Clients won't notice: 0.3 to 1.5 s blackout", "good"),
+        ({"blackout_seconds": Span(0.4, 0.3, 2.5)}, LIVE, "Clients won't notice: 0.3 to 2.5 s blackout", "good"),
         (
             {"converges": False, "blackout_seconds": Span(9.3, 9.0, 9.6), "tasks": (OUTRUN_TASK,)},
             LIVE,

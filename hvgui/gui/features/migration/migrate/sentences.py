@@ -94,8 +94,10 @@ def forecast_blackout_text(
 
 
 def _wide_range_text(span: Span | None) -> str:
-    """Return the range of a blackout whose runs are far from the expected one. Below a second, nobody would notice."""
-    if span is None or span.high < 1 or span.high / _WIDE_SPAN <= span.middle <= span.low * _WIDE_SPAN:
+    """Return the range of a blackout whose runs are far from the expected one, and may be long."""
+    if span is None or not is_long_blackout(span.high):
+        return ""  # Such a range would come and go with the noise of the lab's load.
+    if span.high / _WIDE_SPAN <= span.middle <= span.low * _WIDE_SPAN:
         return ""
     if span.high >= _ROUND_SECONDS:
         return format_time_range(span.low, span.high)
