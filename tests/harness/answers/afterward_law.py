@@ -57,7 +57,6 @@ class Agreement(enum.Enum):
     BALANCED = "exception: automatic balancing has moved a VM, which the rule doesn't count on"
     RELIEF = "exception: the job relieves what was worst off"
     NODE_FIRST = "exception: a node's failure is worse too, and the card only speaks of that"
-    NOT_KNOWN = "exception: the row says that it doesn't know"
     TOO_LATE = "exception: the volume is predicted to fill later than the lab was run"
     HARM_AFTER_GREEN = "WRONG: no warning, but harm"
     NO_HARM_AFTER_AMBER = "WRONG: a warning, but no harm"
@@ -178,8 +177,6 @@ def _exception(
         lab_days = after.hours / 24
         if all(answer.after > lab_days for answer in answers if answer.warns):
             return Agreement.TOO_LATE
-    if answers and all(answer.rating is Rating.UNKNOWN for answer in answers):
-        return Agreement.NOT_KNOWN
     if question is StandingQuestion.SITE and not warns and _harm(StandingQuestion.FAILOVER, before, after):
         return Agreement.NODE_FIRST
     if question not in (StandingQuestion.MEMORY, StandingQuestion.PROCESSORS):
