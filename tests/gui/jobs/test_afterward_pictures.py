@@ -50,7 +50,7 @@ def space(full_days: float) -> SpacePicture:
 def view(qtbot):
     parent = QWidget()
     qtbot.addWidget(parent)
-    view = AfterwardView(parent)
+    view = AfterwardView(parent, "Back")
     view.resize(560, 260)
     parent.show()
     yield view

@@ -38,7 +38,8 @@ class PictureOpener(QObject):
     moved = Signal()
     """Emitted when the live graph has gone or come back."""
 
-    def __init__(self, job: Job[Any], answer: AnswerView, live_graph: QWidget) -> None:
+    def __init__(self, job: Job[Any], answer: AnswerView, live_graph: QWidget, *, is_essential: bool) -> None:
+        """`is_essential`: the dialog has more than a graph there, so no picture opens by itself."""
         super().__init__(answer)
         self._job = job
         self._answer = answer
@@ -53,6 +54,9 @@ class PictureOpener(QObject):
         self._is_refusal_shown = False
         self._shown_topic: RowTopic | None = None
         self.choice = PictureChoice()
+        if is_essential:
+            self.choice.stop_waiting()
+        self._back_text = tr("Back") if is_essential else tr("Live graph")
         self.view: AfterwardView | None = None
         self.hides_live_graph = False
         self._row.offer_pictures()
@@ -174,7 +178,7 @@ class PictureOpener(QObject):
         if self.view is None:
             from hvgui.gui.jobs.afterward.view import AfterwardView  # noqa: PLC0415  not before it is wanted
 
-            self.view = AfterwardView(self._live_graph.parentWidget() or self._answer)
+            self.view = AfterwardView(self._live_graph.parentWidget() or self._answer, self._back_text)
             self.view.hide()
             self.view.live_graph_wanted.connect(self._on_link_clicked)
             self._column.insertWidget(self._column.indexOf(self._live_graph) + 1, self.view, 1)

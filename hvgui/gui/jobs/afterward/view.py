@@ -39,7 +39,7 @@ class AfterwardView(QWidget):
 
     live_graph_wanted = Signal()
 
-    def __init__(self, parent: QWidget) -> None:
+    def __init__(self, parent: QWidget, back_text: str) -> None:
         super().__init__(parent)
         self.setObjectName("afterward picture")
         self.picture: MarginPicture | None = None
@@ -58,8 +58,8 @@ class AfterwardView(QWidget):
             button.setAutoExclusive(True)
             self.buttons[resource] = button
         self.legend = Legend("", (), self)
-        self.live_link = link_button(tr("Live graph"), "live graph", self.live_graph_wanted.emit)
-        self.live_link.setToolTip(tr("Closes this picture, and shows the job while it runs."))
+        self.live_link = link_button(back_text, "live graph", self.live_graph_wanted.emit)
+        self.live_link.setToolTip(tr("Closes this picture, and shows the job itself again."))
         self.week = WeekChart(self)
         self.space = SpaceChart(self)
         self.failover = FailoverTable()

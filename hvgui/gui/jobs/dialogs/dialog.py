@@ -73,6 +73,8 @@ class JobDialog(GraphDialog, Generic[J]):
     offers_copy_result: ClassVar[bool] = False
     has_afterward: ClassVar[bool] = False
     """If so, its band has the row Afterward from the start. Other dialogs get it with its first answer."""
+    has_essential_picture: ClassVar[bool] = False
+    """If so, the user chooses or confirms something in its picture, which only a click on the row Afterward hides."""
     sets_own_speed: ClassVar[bool] = False
     """If so, its job decides how fast the clock runs."""
 
@@ -107,7 +109,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self.refusal.cure_chosen.connect(self.apply_fix)
         self.answer.column.insertWidget(self.answer.column.indexOf(graphs), self.refusal, 1)
         self._refusal_revision = 0
-        self.pictures = PictureOpener(job, self.answer, graphs)
+        self.pictures = PictureOpener(job, self.answer, graphs, is_essential=self.has_essential_picture)
         self.pictures.moved.connect(self._draw_if_open)
         self._cure_search = CureSearch(job, self)
         self._cure_search.found.connect(self.redraw_soon)
@@ -140,7 +142,9 @@ class JobDialog(GraphDialog, Generic[J]):
     @property
     def opening_size(self) -> QSize:
         """The row Afterward takes no height from the graphs."""
-        return super().opening_size + QSize(0, self.banner.afterward.row_height if self.has_afterward else 0)
+        if not self.has_afterward or self.fits_contents:
+            return super().opening_size
+        return super().opening_size + QSize(0, self.banner.afterward.row_height)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """On a low screen, the graphs need the height of the row Afterward."""

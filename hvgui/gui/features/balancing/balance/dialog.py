@@ -98,6 +98,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
     """Shows a plan or a recommendation, and then follows its rounds."""
 
     has_afterward = True
+    has_essential_picture = True
 
     def __init__(
         self, context: CommandContext, job: BalanceJob, form: BalanceForm, view: MovesView, cluster_view: ClusterView

@@ -56,10 +56,14 @@ def _building(job: DrainJob, nodes: tuple[NodeId, ...], goal: Goal, context: Com
 class DrainDialog(MovesDialog[DrainJob]):
     """Shows where each VM would go, and then follows them."""
 
+    has_essential_picture = True
+
     def __init__(self, context: CommandContext, job: DrainJob, form: DrainForm, view: MovesView) -> None:
         super().__init__(context, job, form, form.list, view)
         self.form = form
         self.answer.move_remarks_to(form.remarks_column)
+        if isinstance(job, FailbackJob):
+            self.banner.keep_room_for_afterward()
         if not job.backend.is_simulated:
             self.count_chart = view.add_chart(tr("VMs still to move"), Quantity.COUNT)
         view.picture.node_clicked.connect(self._choose_node)

@@ -39,6 +39,8 @@ class _ApplyDialog(RequestDialog):
     """The dialog that applies a checkpoint. It has no graph, unless it saves memory."""
 
     fits_contents = True
+    has_afterward = True
+    has_essential_picture = True
 
 
 class _ApplyPicture(QWidget):
@@ -78,7 +80,9 @@ def dialog_of_job(job: CheckpointJob, context: CommandContext) -> Steps:
         form = TakeForm(context, tuple(vm for vm in job.vms if vm in context.cluster.vms))
     yield form
     picture = ChainPicture()
-    return RequestDialog(job, form, picture, lambda: picture.show_steps(job.chain()))
+    dialog = RequestDialog(job, form, picture, lambda: picture.show_steps(job.chain()))
+    dialog.banner.keep_room_for_afterward()
+    return dialog
 
 
 def take_snapshots(vms: tuple[VmId, ...], context: CommandContext) -> Steps:

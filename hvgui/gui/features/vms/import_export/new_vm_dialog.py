@@ -61,6 +61,8 @@ class NewVmDialog(RequestDialog):
     """Only a fixed disk has a graph, so it's usually lower than other jobs."""
 
     fits_contents = True
+    has_afterward = True
+    has_essential_picture = True
 
 
 class NewVmJob(RequestJob):

@@ -47,6 +47,7 @@ class ExpandDiskDialog(RequestDialog):
     """The Expand disk dialog. It shows the disk as the guest sees it, and the new part is dashed until it's written."""
 
     fits_contents = True
+    has_afterward = True
 
     def __init__(self, job: ExpandDiskJob, form: ExpandDiskForm) -> None:
         self.guest_disk = DiskBars()
