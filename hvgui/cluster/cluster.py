@@ -42,7 +42,15 @@ from hvgui.cluster.records.storage import (
 )
 from hvgui.cluster.records.storage_pool import StoragePool
 from hvgui.cluster.records.tasks import Operations, Phase, Task, TaskKind, TaskState
-from hvgui.cluster.records.vms import Copies, MemorySurplus, VirtualMachine, memory_file_bytes, memory_file_lun
+from hvgui.cluster.records.vms import (
+    Copies,
+    MemorySurplus,
+    VirtualMachine,
+    beside_checkpoint_memory,
+    memory_file_bytes,
+    memory_file_lun,
+    needed_folders,
+)
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
@@ -500,7 +508,7 @@ class Cluster:
         self.demands.changed[vm.id] = None
         if before is None:
             self.last_vm_id = max(self.last_vm_id, vm.id)
-        if before is None or before.disks is not vm.disks or before.snapshots is not vm.snapshots:
+        if before is None or not _has_same_files(before, vm):
             self._on_storage.count_vm(before, vm)
             self._count_parents(before, vm)
             self.disk_changes += 1
@@ -887,14 +895,22 @@ class Cluster:
         """Return the VMs with disks on a Cluster Shared Volume, by ID."""
         return self._on_storage.vms_on_volume(volume)
 
+    def vms_with_folder_on(self, volume: VolumeId) -> tuple[VmId, ...]:
+        """Return the VMs with a folder on a volume that doesn't have their first disk, by ID."""
+        return tuple(sorted(self._on_storage.with_folder.get(volume, ())))
+
     def vms_on_lun(self, lun: LunId) -> tuple[VmId, ...]:
-        """Return the VMs with disks directly on a LUN, pass-through disks included, but not on a volume of it."""
+        """Return the VMs with disks or needed folders directly on a LUN, but not on a volume of it."""
         return self._on_storage.vms_on_lun(lun)
 
     @property
     def vms_by_parent_path(self) -> Mapping[str, Iterable[VmId]]:
         """Return the VMs that build directly on a file that isn't theirs, by its path in lowercase."""
         return self._on_storage.children
+
+    def may_have_base_image(self, vm: VirtualMachine) -> bool:
+        """Return whether other disks may build on one of a VM's files. It's quick, and nearly always false."""
+        return self._on_storage.has_parent_file(vm)
 
     def lun_used_bytes(self, lun: LunId) -> int:
         """Return the space used on a LUN without a Cluster Shared Volume. Memory files count as far as they fit."""
@@ -920,6 +936,10 @@ def _set_member(vms: dict[VmId, None], vm: VmId, *, is_member: bool) -> None:
         vms.pop(vm, None)
 
 
+def _has_same_files(before: VirtualMachine, vm: VirtualMachine) -> bool:
+    return before.disks is vm.disks and before.snapshots is vm.snapshots and before.folders is vm.folders
+
+
 def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
     """Return whether a change to a VM can alter the caveats of a verdict, such as memory that wasn't read."""
     if before.disks is not vm.disks and [disk.volume for disk in before.disks] != [disk.volume for disk in vm.disks]:
@@ -931,6 +951,7 @@ def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
         or before.more_dvds is not vm.more_dvds
         or before.protection is not vm.protection
         or before.snapshots is not vm.snapshots
+        or before.folders is not vm.folders
         or before.highly_available != vm.highly_available
         or len(before.adapters) != len(vm.adapters)
         or before.name != vm.name
@@ -995,10 +1016,12 @@ def _memory_of_nodes(cluster: Cluster) -> list[tuple[NodeId, int, int]]:
 class StorageIndex:
     """Which VMs have disks on each volume and LUN, and how much of each LUN is used. Each changed record updates it."""
 
-    __slots__ = ("_detached_parents", "_used", "_vms", "children", "deleted_snapshots", "with_snapshots")
+    __slots__ = ("_detached_parents", "_used", "_vms", "children", "deleted_snapshots", "with_folder", "with_snapshots")
 
     def __init__(self) -> None:
         self._vms: dict[_StoragePlaceKey, dict[VmId, None]] = {}
+        self.with_folder: dict[VolumeId, dict[VmId, None]] = {}
+        """The VMs that have a recorded folder on each volume."""
         self._used: dict[LunId, int] = {}
         self.children: dict[str, dict[VmId, None]] = {}
         """The VMs that build on a file that isn't theirs, by its path in lowercase."""
@@ -1012,6 +1035,7 @@ class StorageIndex:
         """Return an independent copy."""
         copy = StorageIndex.__new__(StorageIndex)
         copy._vms = {place: vms.copy() for place, vms in self._vms.items()}
+        copy.with_folder = {volume: vms.copy() for volume, vms in self.with_folder.items()}
         copy._used = self._used.copy()
         copy.children = {path: vms.copy() for path, vms in self.children.items()}
         copy._detached_parents = self._detached_parents
@@ -1026,13 +1050,20 @@ class StorageIndex:
         if before is not None:
             self._count_snapshots(before, -1)
             self._count(before.disks, -1)
-            for place in _storage_places(before.disks):
+            self._count_folders(before, is_member=False)
+            for place in _storage_places(before):
                 self._vms[place].pop(before.id, None)
         if after is not None:
             self._count_snapshots(after, +1)
             self._count(after.disks, +1)
-            for place in _storage_places(after.disks):
+            self._count_folders(after, is_member=True)
+            for place in _storage_places(after):
                 self._vms.setdefault(place, {})[after.id] = None
+
+    def _count_folders(self, vm: VirtualMachine, *, is_member: bool) -> None:
+        for folder in vm.folders:
+            if folder.volume is not None:
+                _set_member(self.with_folder.setdefault(folder.volume, {}), vm.id, is_member=is_member)
 
     def count_parents(self, before: VirtualMachine | None, after: VirtualMachine | None) -> bool:
         """Update `children` for a changed VM. Return whether it has gained or lost a path."""
@@ -1059,14 +1090,14 @@ class StorageIndex:
         return any(path in self.children or path in self._detached_parents for path in paths)
 
     def _count_snapshots(self, vm: VirtualMachine, sign: int) -> None:
-        """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
+        """Count the files of a VM's snapshots, and their saved memory."""
         if not vm.snapshots:
             return
         self.with_snapshots += sign
         for snapshot in vm.snapshots:
             self.deleted_snapshots += sign * snapshot.is_deleted
             self._count(snapshot.disks, sign)
-            for disk in snapshot.disks[:1]:
+            for disk in beside_checkpoint_memory(vm, snapshot.disks):
                 if disk.lun is not None and disk.volume is None:
                     self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * snapshot.memory_bytes
 
@@ -1109,7 +1140,9 @@ def _outside_parents(vm: VirtualMachine | None) -> set[str]:
 
 def _uses_same_storage(before: VirtualMachine, after: VirtualMachine) -> bool:
     """Return whether a change to a VM surely leaves the `StorageIndex` as it is."""
-    return before.snapshots is after.snapshots and _are_on_same_volumes(before.disks, after.disks)
+    if before.snapshots is not after.snapshots or before.folders is not after.folders:
+        return False
+    return _are_on_same_volumes(before.disks, after.disks)
 
 
 def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, ...]) -> bool:
@@ -1120,9 +1153,13 @@ def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, .
     return len(old) == len(new)
 
 
-def _storage_places(disks: Iterable[VirtualDisk]) -> dict[_StoragePlaceKey, None]:
+def _storage_places(vm: VirtualMachine) -> dict[_StoragePlaceKey, None]:
     places: dict[_StoragePlaceKey, None] = {}
-    for disk in disks:
+    # A LUN belongs to the role of its VMs, whichever of their files it has.
+    for folder in needed_folders(vm):
+        if folder.lun is not None:
+            places[(False, folder.lun)] = None
+    for disk in vm.disks:
         if disk.volume is not None:
             places[(True, disk.volume)] = None
         elif disk.lun is not None:

@@ -43,15 +43,23 @@ function Get-AllDrives($VM) {
     @($VM | Get-VMHardDiskDrive) + @(Get-VMSnapshot -VM $VM | ForEach-Object { $_.HardDrives }) | Where-Object { $_ }
 }
 
-function Assert-OwnFiles($VM, [string] $Verb, $Drive = @(Get-AllDrives $VM), [string[]] $Kept, [switch] $AllowMissing) {
-    # The files are those that the VM really has. They end with the first that isn't a checkpoint's.
-    $files = @()
-    foreach ($ownDrive in @($Drive | Where-Object { $Kept -notcontains $_.Path })) {
+function Get-DrivesAt($VM, [string] $Slot) {
+    # The drive at a controller location, and the drives that checkpoints have there.
+    Get-AllDrives $VM | Where-Object { "$($_.ControllerType) $($_.ControllerNumber):$($_.ControllerLocation)" -eq $Slot }
+}
+
+function Get-OwnFiles($VM, $Drive) {
+    # The files that the VM really has. They end with the first that isn't a checkpoint's.
+    foreach ($ownDrive in $Drive) {
         foreach ($file in @(Get-Chain $VM $ownDrive)) {
-            $files += $file
+            $file
             if ($file -notlike '*.avhd*') { break }
         }
     }
+}
+
+function Assert-OwnFiles($VM, [string] $Verb, $Drive = @(Get-AllDrives $VM), [string[]] $Kept, [switch] $AllowMissing) {
+    $files = @(Get-OwnFiles $VM @($Drive | Where-Object { $Kept -notcontains $_.Path }))
     Assert-Unshared $VM $files $Verb -AllowMissing:$AllowMissing
 }
 
@@ -81,9 +89,7 @@ function Assert-Unused([string[]] $Path, [string[]] $On = (Get-RunningNodes), $E
     if ($Verb -eq 'delete') { $knownParents.Clear() }
     $uses = @(foreach ($vm in @(Get-NodeVM $On | Where-Object { $_.Id -ne $Except.Id })) {
         foreach ($drive in @(Get-AllDrives $vm | Where-Object { $_.Path })) {
-            # Get-VHD may be unable to open a shared disk, which has no parent anyway.
-            $canHaveParent = $null -eq $drive.DiskNumber -and -not $drive.SupportPersistentReservations
-            @{ VM = $vm; Path = "$($drive.Path)"; CanHaveParent = $canHaveParent }
+            @{ VM = $vm; Path = "$($drive.Path)"; CanHaveParent = Test-CanHaveParent $drive }
         }
     })
     for ($depth = 0; $uses.Count -and $depth -lt 1000; $depth++) {
@@ -152,8 +158,26 @@ function Test-MissingFile([string] $Node, [string] $Path, $Failure) {
 function Assert-NoVMOnVolume([string] $Folder, [switch] $Running, [string[]] $Except) {
     foreach ($vm in @(Get-NodeVM (Get-RunningNodes) | Where-Object { $Except -notcontains $_.Name })) {
         if ($Running -and 'Off', 'Saved' -contains "$($vm.State)") { continue }
-        foreach ($drive in @(Get-AllDrives $vm | Where-Object { "$($_.Path)".StartsWith("$Folder\", 'OrdinalIgnoreCase') })) {
-            throw "$($vm.Name) uses $($drive.Path), which it didn't in the rehearsal."
+        foreach ($path in @(Get-NeededPaths $vm | Where-Object { "$_\".StartsWith("$Folder\", 'OrdinalIgnoreCase') })) {
+            throw "$($vm.Name) uses $path, which it didn't in the rehearsal."
         }
     }
+}
+
+function Get-NeededPaths($VM) {
+    # What a VM can't start without: its configuration, its checkpoints, its disks, and their base images.
+    $VM.ConfigurationLocation
+    if (Get-VMSnapshot -VM $VM) { $VM.SnapshotFileLocation }
+    foreach ($drive in @(Get-AllDrives $VM | Where-Object { $_.Path })) {
+        $path = "$($drive.Path)"
+        for ($depth = 0; $path -and $depth -lt 1000; $depth++) {
+            $path
+            $path = if (Test-CanHaveParent $drive) { Get-ParentFile $VM $path -AllowMissing }
+        }
+    }
+}
+
+function Test-CanHaveParent($Drive) {
+    # Get-VHD may be unable to open a shared disk, which has no parent anyway.
+    $null -eq $Drive.DiskNumber -and -not $Drive.SupportPersistentReservations
 }

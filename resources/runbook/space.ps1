@@ -86,9 +86,20 @@ function Get-ChainSize($VM, $Drive) {
     [long] ($bytesByPath.Values | Measure-Object -Sum).Sum
 }
 
+function Get-OwnFilesSize($VM, $Drive) {
+    # A disk that moves alone leaves its base image where it is.
+    $sizes = Get-OwnFiles $VM $Drive | Select-Object -Unique | ForEach-Object { (Get-DiskFile $VM $_).FileSize }
+    [long] ($sizes | Measure-Object -Sum).Sum
+}
+
 function Get-DiskFilesSize($VM) {
-    # Of the disks with all their parents, and of all checkpoints. A checkpoint's memory is estimated by its setting.
-    $bytes = Get-ChainSize $VM @(Get-AllDrives $VM)
+    # Of the disks with all their parents, and of all checkpoints.
+    (Get-ChainSize $VM @(Get-AllDrives $VM)) + (Get-CheckpointMemorySize $VM)
+}
+
+function Get-CheckpointMemorySize($VM) {
+    # A checkpoint's memory is estimated by its setting.
+    $bytes = [long] 0
     foreach ($checkpoint in @(Get-VMSnapshot -VM $VM | Where-Object { "$($_.State)" -ne 'Off' })) { $bytes += $checkpoint.MemoryStartup }
     $bytes
 }

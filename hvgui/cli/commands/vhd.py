@@ -13,7 +13,7 @@ from hvgui.cluster.values.units import format_bytes, one_line, parse_bytes
 from hvgui.exchange.recognition import FileKind, disk_kind, unsupported_file_message
 from hvgui.exchange.vhd import edits
 from hvgui.exchange.vhd.checking import check_disk
-from hvgui.exchange.vhd.children import children_beside, parent_of, ruin_text
+from hvgui.exchange.vhd.children import children_beside, reconnection_text, ruin_text, why_merge_breaks
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import DiskDescription, describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -161,13 +161,17 @@ def _convert(options: argparse.Namespace) -> int:
 
 
 def _merge(options: argparse.Namespace) -> int:
+    orphans: list[Path] = []
     if options.target is None:
-        if parent := parent_of(options.file):
-            _protect_children(options, parent, merged=options.file)
+        if not options.break_children and (why := why_merge_breaks(options.file)):
+            raise BadInputError(f"{why} To do it anyway, add --break-children.")
+        orphans = children_beside(options.file)
     elif options.force:
         _protect_children(options, options.target, merged=options.file)
     with _byte_progress(f"Merging {options.file}") as watch:
         merged = edits.merge(options.file, options.target, watch=watch, overwrite=options.force)
+    if orphans:
+        _warn(f"Other disks build on {options.file.name}. {reconnection_text(options.file, orphans, merged)}")
     return _print_summary(merged)
 
 

@@ -95,6 +95,21 @@ class DiskChain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A parent that couldn't be opened."""
     parents: tuple[str, ...] = ()
     """The paths of these files, as far as they were read."""
+    hidden_sizes: tuple[tuple[str, int], ...] = ()
+    """The paths and sizes of those that are the VM's own. The lowest file with a record includes them. 0: unread."""
+
+    @property
+    def hidden_bytes(self) -> int:
+        """Return by how much the lowest file with a record is larger than it really is."""
+        return sum(size_bytes for _, size_bytes in self.hidden_sizes)
+
+    @property
+    def has_all_sizes(self) -> bool:
+        """Return whether the size of each of the VM's own files was read, down to the disk itself."""
+        if not self.hidden_sizes or not all(size_bytes for _, size_bytes in self.hidden_sizes):
+            return False
+        last_path, _ = self.hidden_sizes[-1]
+        return not last_path.lower().endswith(CHECKPOINT_FILES)
 
 
 class UnopenedFile(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

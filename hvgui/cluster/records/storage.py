@@ -101,6 +101,8 @@ class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A shared disk that is detached from its running VM because its storage was lost."""
     is_size_assumed: bool = False
     """Whether the inventory lacks its virtual size. Ask `source_of`, which knows earlier labs too."""
+    has_changed_parent: bool = False
+    """Whether a VM has written to `parent` since this file was created: see `rules/storage/written_images.py`."""
 
     @property
     def key(self) -> DiskKey:
@@ -478,4 +480,5 @@ def merged_disk(upper: VirtualDisk, lower: VirtualDisk, hot: float) -> VirtualDi
         parent=lower.parent,
         rewritten_bytes=min(rewritten, size),
         origin=lower.origin,
+        has_changed_parent=lower.has_changed_parent,
     )

@@ -167,6 +167,7 @@ VM_FIELDS: dict[str, VmField] = {
     "surplus": VmField(_HISTORY),
     "usual_demand": VmField(_HISTORY),
     "cloned_from": VmField(_HISTORY),
+    "folders": VmField(_HISTORY),
     # What was seen in a real cluster
     "protection": VmField(_HISTORY),
     "reported": VmField(_HISTORY),

@@ -6,7 +6,8 @@ import enum
 
 import msgspec
 
-from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 
 
 class NetworkAdapter(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -79,6 +80,37 @@ class FileUse(enum.Enum):
     PARENT_DISK = "parent disk"
     CHECKPOINTS = "checkpoint folder"
     SMART_PAGING = "Smart Paging folder"
+
+
+FOLDER_PROPERTIES = {
+    FileUse.CONFIGURATION: "ConfigurationLocation",
+    FileUse.CHECKPOINTS: "SnapshotFileLocation",
+    FileUse.SMART_PAGING: "SmartPagingFilePath",
+}
+"""The three folders of a VM, with their names in PowerShell and in an inventory."""
+FOLDER_USES = tuple(FOLDER_PROPERTIES)
+
+
+class VmFolder(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One of the three folders of a VM, and the storage that it is on. See `rules/storage/vm_folders.py`."""
+
+    use: FileUse
+    path: str
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    local_node: NodeId | None = None
+
+    @property
+    def is_removed(self) -> bool:
+        """Return whether the folder was on a volume that the cluster no longer has."""
+        return self.volume is None and self.lun is None and self.local_node is None
+
+    @property
+    def as_file(self) -> VirtualDisk:
+        """Return an empty file in the folder, for the rules on access, routes and space."""
+        name = f"the {self.use.value}"
+        path = f"{self.path}\\{self.use.value}"
+        return VirtualDisk(name, 0, path=path, volume=self.volume, lun=self.lun, local_node=self.local_node)
 
 
 class LocalFile(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

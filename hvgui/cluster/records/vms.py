@@ -3,10 +3,10 @@
 A copy of a VM has the same name and SID as its original until its guest is generalized (sysprep) and runs setup again.
 Two guests with the same identity conflict if they run in the same network.
 
-The memory file (`.bin`, from 2016 on `.vmrs`) is kept beside the disks. A running VM reserves it so that it can be
-saved at any time: up to 2008 R2 always, from 2012 on only if its automatic stop action is Save. A saved VM has its
-memory in it. A volume's `used_bytes` and `Cluster.lun_used_bytes` include these files. A node's own disk has no size in
-hvgui, so there is always room on it.
+The memory file (`.bin`, from 2016 on `.vmrs`) is kept beside the configuration. A running VM reserves it so that it
+can be saved at any time: up to 2008 R2 always, from 2012 on only if its automatic stop action is Save. A saved VM has
+its memory in it. A volume's `used_bytes` and `Cluster.lun_used_bytes` include these files. A node's own disk has no
+size in hvgui, so there is always room on it.
 """
 
 from __future__ import annotations
@@ -32,6 +32,7 @@ from hvgui.cluster.records.vm_settings import (
     CheckpointType,
     Clients,
     DvdImage,
+    FileUse,
     Guest,
     GuestMemory,
     HostDevice,
@@ -46,6 +47,7 @@ from hvgui.cluster.records.vm_settings import (
     StopAction,
     TpmGuardian,
     UsualDemand,
+    VmFolder,
 )
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId, WordedState
@@ -318,6 +320,8 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """When the guest last booted. A saved state keeps it. None: it's off, or the lab hasn't recorded its start."""
     usual_demand: UsualDemand | None = None
     """Set while the memory demand in `load` is only played: see `rules/vms/played_demand.py`."""
+    folders: tuple[VmFolder, ...] = ()
+    """The folders that aren't beside the VM's first virtual disk: see `rules/storage/vm_folders.py`."""
 
     @property
     def has_unknown_fault(self) -> bool:
@@ -521,19 +525,53 @@ def first_memory_file_bytes(profile: Profile, vm: VirtualMachine, *, will_start:
 
 
 def memory_file_volume(vm: VirtualMachine) -> VolumeId | None:
-    """Return the volume with a VM's memory file and first virtual disk, or None if that disk isn't on a volume."""
-    first = first_virtual_disk(vm)
-    return None if first is None else first.volume
+    """Return the volume with a VM's configuration and memory file, or None if they aren't on a volume."""
+    file = configuration_file(vm)
+    return None if file is None else file.volume
 
 
 def memory_file_lun(vm: VirtualMachine) -> LunId | None:
-    """Return the dedicated LUN with a VM's memory file. None: its first virtual disk is somewhere else."""
-    first = first_virtual_disk(vm)
-    return first.lun if first is not None and first.volume is None else None
+    """Return the dedicated LUN with a VM's memory file. None: its configuration is somewhere else."""
+    file = configuration_file(vm)
+    return file.lun if file is not None and file.volume is None else None
+
+
+def recorded_folder(vm: VirtualMachine, use: FileUse) -> VmFolder | None:
+    """Return a folder of a VM, unless it's beside the first virtual disk."""
+    for folder in vm.folders:
+        if folder.use is use:
+            return folder
+    return None
+
+
+def needed_folders(vm: VirtualMachine) -> tuple[VmFolder, ...]:
+    """Return the recorded folders on shared storage without which a VM can't start. `local_files` has the others."""
+    if not vm.folders:
+        return ()
+    shared = (folder for folder in vm.folders if folder.volume is not None or folder.lun is not None)
+    return tuple(folder for folder in shared if needs_folder(vm, folder.use))
+
+
+def needs_folder(vm: VirtualMachine, use: FileUse) -> bool:
+    """Return whether a VM can't start without a folder. It doesn't need an empty one."""
+    return use is FileUse.CONFIGURATION or (use is FileUse.CHECKPOINTS and bool(vm.snapshots))
+
+
+def configuration_file(vm: VirtualMachine) -> VirtualDisk | None:
+    """Return a file in the place of a VM's configuration and memory file. None: that place isn't known."""
+    if vm.folders and (folder := recorded_folder(vm, FileUse.CONFIGURATION)):
+        return folder.as_file
+    return first_virtual_disk(vm)
+
+
+def beside_checkpoint_memory(vm: VirtualMachine, disks: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
+    """Return a file in the place of the saved memory of a checkpoint with these disks, if that place is known."""
+    folder = recorded_folder(vm, FileUse.CHECKPOINTS)
+    return disks[:1] if folder is None else (folder.as_file,)
 
 
 def first_virtual_disk(vm: VirtualMachine) -> VirtualDisk | None:
-    """Return the disk beside which a VM has its memory file."""
+    """Return the disk beside which a VM has the folders that have no record."""
     for disk in vm.disks:
         if disk.kind is not _PHYSICAL:
             return disk

@@ -258,6 +258,7 @@ def _vm_errors(record: ClusterRecord) -> Iterator[str]:
                 yield f"{adapter.name} of {vm.name} is connected to network {adapter.network}, which is missing."
         yield from _vm_memory_errors(vm)
         yield from _disk_errors(vm, volumes, luns, nodes)
+        yield from _folder_errors(vm, volumes, luns)
         yield from _snapshot_errors(vm, in_terms_of(record.profile, "snapshot"), volumes, luns, nodes)
     yield from _shared_files(record.vms)
     yield from _shared_macs(record.vms)
@@ -299,6 +300,14 @@ def _disk_errors(
             yield f"{disk.name} of {vm.name} is stored on a volume, LUN or node that is missing."
         if disk.size_bytes < 0 or disk.file_bytes < 0:
             yield f"{disk.name} of {vm.name} has a negative size."
+
+
+def _folder_errors(vm: VirtualMachine, volumes: Collection[int], luns: Collection[int]) -> Iterator[str]:
+    for folder in vm.folders:
+        is_volume_missing = folder.volume is not None and folder.volume not in volumes
+        is_lun_missing = folder.lun is not None and folder.lun not in luns
+        if is_volume_missing or is_lun_missing:
+            yield f"The {folder.use.value} of {vm.name} is stored on a volume or LUN that is missing."
 
 
 def _snapshot_errors(

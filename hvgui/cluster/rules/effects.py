@@ -15,8 +15,13 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import MemorySettings
-from hvgui.cluster.records.vms import VirtualMachine, VmState, first_virtual_disk, reserves_memory_file
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    VmState,
+    configuration_file,
+    reserves_memory_file,
+)
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 
 
@@ -101,8 +106,8 @@ class Effect(msgspec.Struct, frozen=True, gc=False):
     """Whether the files that are rewritten are those of deleted checkpoints."""
 
     def uses_volume(self, volume: VolumeId, cluster: Cluster) -> bool:
-        """Return whether the effect names a volume, or has a VM with a disk or a base image there."""
-        files = (file for vm in self.vms for file in disks_and_images(cluster, vm))
+        """Return whether the effect names a volume, or has a VM that needs a file there."""
+        files = (file for vm in self.vms for file in needed_files(cluster, vm))
         return volume in self.volumes or any(file.volume == volume for file in files)
 
 
@@ -157,8 +162,8 @@ def saving(cluster: Cluster, vm: VirtualMachine) -> list[Effect]:
     """Return the effects of saving a VM. That takes no new space if it has reserved a file for its memory."""
     effects = [Effect(RequestAction.SAVE, (vm,), (vm.owner,))]
     if not reserves_memory_file(cluster.profile, vm):
-        first = first_virtual_disk(vm)
-        effects.append(writing(vm.owner, () if first is None else (first,)))
+        file = configuration_file(vm)
+        effects.append(writing(vm.owner, () if file is None else (file,)))
     return effects
 
 

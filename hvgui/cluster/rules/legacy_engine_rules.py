@@ -108,5 +108,25 @@ def controllers_are_generalized(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 12)
 
 
+def folders_follow_disks(cluster: Cluster) -> bool:
+    """Return whether a VM's folders are beside whichever disk is its first, as they were up to hvgui 0.13."""
+    return _is_replay_up_to(cluster, 13)
+
+
+def saves_any_vm(cluster: Cluster) -> bool:
+    """Return whether a volume that is taken away saves VMs that Save refuses, as it did up to hvgui 0.13."""
+    return _is_replay_up_to(cluster, 13)
+
+
+def images_are_never_written(cluster: Cluster) -> bool:
+    """Return whether a VM and those that build on its disk start at any time, as they did up to hvgui 0.13."""
+    return _is_replay_up_to(cluster, 13)
+
+
+def boots_ignore_images(cluster: Cluster) -> bool:
+    """Return whether a boot only reads a VM's own disks, as it did up to hvgui 0.13."""
+    return _is_replay_up_to(cluster, 13)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

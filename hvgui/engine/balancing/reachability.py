@@ -19,7 +19,7 @@ from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.live_migration import has_multichannel
 from hvgui.cluster.rules.network.switches import NetworkOutages, lacking_switches, loses_networks, lost_networks
 from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.versions import binding_features, release_of, version_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
@@ -269,7 +269,7 @@ def _homes(cluster: Cluster, vm: VirtualMachine) -> tuple[_Home, ...]:
     homes: dict[_Home, None] = {}
     if vm.dvd is not None and vm.dvd.node is not None:
         homes[("local", vm.dvd.node)] = None
-    for disk in disks_and_images(cluster, vm):
+    for disk in needed_files(cluster, vm):
         if disk.local_node is not None:
             homes[("local", disk.local_node)] = None
         if disk.volume is not None:

@@ -143,6 +143,9 @@ def check_references(cluster: ClusterRecord) -> None:
     disks = [disk for vm in cluster.vms for disk in vm.disks]
     _check_exist("a disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
     _check_exist("a disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
+    folders = [folder for vm in cluster.vms for folder in vm.folders]
+    _check_exist("a folder's volume", (folder.volume for folder in folders if folder.volume is not None), volumes)
+    _check_exist("a folder's LUN", (folder.lun for folder in folders if folder.lun is not None), luns)
     _check_exist("a task's VM", (task.vm for task in cluster.tasks), vms)
     _check_exist("a task's node", (node for task in cluster.tasks for node in (task.source, task.target)), nodes)
 

@@ -46,6 +46,7 @@ from hvgui.engine.state.earlier_loads import note_load_change
 from hvgui.engine.state.event_details import about_ended_task, about_paused_vm
 from hvgui.engine.state.flows import LinkRows
 from hvgui.engine.state.volume_space import update_memory_file
+from hvgui.engine.state.written_images import note_written
 from hvgui.requests.checks.migration_checks import own_luns
 from hvgui.requests.checks.new_vm_checks import duplicate_guests
 from hvgui.requests.checks.read_faults import unknown_cause
@@ -214,7 +215,7 @@ def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool
     has_same_settings = before.automatic is after.automatic and before.memory is after.memory
     has_same_size = before.assigned_bytes == after.assigned_bytes and before.saved_bytes == after.saved_bytes
     has_same_size = has_same_size and before.left_file_bytes == after.left_file_bytes
-    has_same_place = before.disks is after.disks
+    has_same_place = before.disks is after.disks and before.folders is after.folders
     return before.state is after.state and has_same_settings and has_same_size and has_same_place
 
 
@@ -338,6 +339,9 @@ def _with_new_macs(world: World, vm: VirtualMachine) -> tuple[NetworkAdapter, ..
 def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
     """Turn off or save a VM, and release its memory."""
     world.waiting_for_disk.pop(vm.id, None)
+    if vm.state.holds_memory:
+        # It may have run from the lab's beginning, or since before a child was created.
+        note_written(world, vm, vm.disks)
     if vm.snapshots:
         # Files of deleted snapshots may be merged now, even if that was postponed.
         world.pending.vm_changed(vm.id)

@@ -102,8 +102,8 @@ def update_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         old_place = memory_file_place(world.cluster, before)
     if after is not None:
         new_bytes = memory_file_bytes(profile, after)
-        has_same_disks = before is not None and before.disks is after.disks
-        new_place = old_place if has_same_disks else memory_file_place(world.cluster, after)
+        has_same_files = before is not None and before.disks is after.disks and before.folders is after.folders
+        new_place = old_place if has_same_files else memory_file_place(world.cluster, after)
     if old_bytes == new_bytes and old_place == new_place:
         return
     has_stopped = after is None or not after.state.holds_memory or not new_bytes

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk, base_disk, hot_bytes
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, beside_checkpoint_memory
+from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.node_drives import drive_of
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
@@ -23,7 +24,7 @@ from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.volume_space import book, book_on_drive, warn_if_low, warn_if_volume_low, with_assumed_room
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
-from hvgui.requests.migration.storage_migration import Relocation, local_files_after, protection_after
+from hvgui.requests.migration.storage_migration import Relocation, after_relocation
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -174,48 +175,35 @@ def reserve_relocation(world: World, going: Relocation, sign: int = 1) -> None:
     """Reserve space for files in their new location. `sign` -1 releases it."""
     for _, file in going.files:
         occupy_beside(world, file, sign * file.file_bytes)
-    first = next((file for _, file in going.files), None)
-    if first is not None:
-        occupy_beside(world, first, sign * going.memory_bytes)
+    occupy_beside(world, going.first_file, sign * going.memory_bytes)
 
 
 def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMachine:
     """Return the VM with its files in the new location. The old ones are deleted, except for base images."""
     new_files = dict(going.files)
-    old_files = {
-        disk.key: disk for disk in (*vm.disks, *(other for snapshot in vm.snapshots for other in snapshot.disks))
-    }
+    old_files = {disk.key: disk for disk in disk_files(vm) if disk.key in new_files}
     for key, disk in old_files.items():
         occupy_beside(world, disk, -disk.file_bytes)
         new = new_files[key]
         occupy_beside(world, new, disk.file_bytes - new.file_bytes)
-    first = next((disk for snapshot in vm.snapshots for disk in snapshot.disks), None)
-    if first is not None:
-        occupy_beside(world, first, -going.memory_bytes)
+    for file in beside_checkpoint_memory(vm, tuple(vm.checkpoint_disks)):
+        occupy_beside(world, file, -going.memory_bytes)
     for image in going.image_copies(vm):
         world.cluster.put(DetachedDisk(image))
-
-    def moved(disk: VirtualDisk) -> VirtualDisk:
-        new = new_files[disk.key]
-        return replace(
-            disk, path=new.path, parent=new.parent, volume=new.volume, lun=new.lun, local_node=new.local_node
-        )
-
-    snapshots = tuple(
-        replace(snapshot, disks=tuple(moved(disk) for disk in snapshot.disks)) for snapshot in vm.snapshots
-    )
-    disks = tuple(moved(disk) for disk in vm.disks)
-    local_files = local_files_after(vm, going)
-    protection = protection_after(vm, going)
-    return replace(vm, disks=disks, snapshots=snapshots, local_files=local_files, protection=protection)
+    return after_relocation(vm, going)
 
 
 def update_lun_owners(world: World, before: VirtualMachine, vm: VirtualMachine) -> None:
     """Move unused LUNs to Available Storage, and assign new ones to the VM's owner."""
     cluster = world.cluster
-    for lun in {disk.lun for disk in before.disks if disk.lun is not None}:
+    for lun in _luns_of(before):
         if not cluster.vms_on_lun(lun):
             cluster.put(replace(cluster.luns[lun], use=LunUse.AVAILABLE))
-    for lun in {disk.lun for disk in vm.disks if disk.lun is not None}:
+    for lun in _luns_of(vm):
         cluster.put(replace(cluster.luns[lun], use=LunUse.VM, owner=vm.owner))
     world.pending.vm_changed(vm.id)
+
+
+def _luns_of(vm: VirtualMachine) -> set[LunId]:
+    luns = [disk.lun for disk in vm.disks] + [folder.lun for folder in vm.folders]
+    return {lun for lun in luns if lun is not None}

@@ -8,7 +8,8 @@
   room, however long that takes. From 2016 on, `growth` pauses a VM that finds no room, and it waits to be resumed.
 - While a coordinator or owner changes, a VM keeps running, and its reads and writes wait for that moment.
 
-For a VM with a task in progress, the task's procedure decides what happens.
+A VM that only loses its configuration keeps running. For a VM with a task in progress, the task's procedure decides
+what happens in each case.
 
 A detached shared disk is looked for again every 10 minutes, as Hyper-V does from 2016 on. A VM that starts has all of
 its disks.
@@ -28,7 +29,7 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.legacy_engine_rules import jobs_have_short_routes
 from hvgui.cluster.rules.storage.base_images import disks_and_images, vms_needing_volume
-from hvgui.cluster.rules.storage.storage_access import is_open_to_all, needed_disks
+from hvgui.cluster.rules.storage.storage_access import is_open_to_all, lost_folders, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine.state import record_updates
@@ -206,7 +207,7 @@ def _check_access(world: World, vm_id: VmId, reasons: dict[_Home, str]) -> None:
     lost = _lost_disk_reason(world.cluster, vm, reasons)
     if vm.task is not None:
         procedure = world.procedures[vm.task]
-        elsewhere = procedure.elsewhere_lost(world)
+        elsewhere = procedure.elsewhere_lost(world) or _lost_folder_reason(world.cluster, vm)
         if lost or elsewhere:
             procedure.storage_lost(world, lost or elsewhere)
         else:
@@ -268,6 +269,12 @@ def _lost_disk_reason(cluster: Cluster, vm: VirtualMachine, reasons: dict[_Home,
         if reasons[home]:
             return reasons[home]
     return ""
+
+
+def _lost_folder_reason(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return why a folder that the VM needs is inaccessible, or an empty string."""
+    reasons = (lost_disk(cluster, vm.owner, folder.as_file) for folder in lost_folders(cluster, vm))
+    return next(reasons, "")
 
 
 # Shared disks

@@ -92,6 +92,7 @@ from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.inventory.sections.storage_pool import with_inventory_pool
 from hvgui.exchange.inventory.sections.unopened_files import FileAnswers
 from hvgui.exchange.inventory.sections.virtual_machines import InventoryDevices, InventoryVms
+from hvgui.exchange.inventory.sections.vm_folders import with_read_folders
 from hvgui.exchange.inventory.sections.witness_and_votes import (
     quorum_of,
     report_missing_votes,
@@ -357,6 +358,7 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
     vms = list(FileAnswers(root).add_to(vms, vm_reader.listed))
     images = InventoryImages(storage)
     vms = images.linked(vms, vm_reader.listed)
+    vms = [with_read_folders(vm, vm_reader.listed.get(vm.id), storage) for vm in vms]
     sans, luns = storage.placed(root)
     listed_bytes = sum(vm.assigned_bytes for vm in vms) if nodes.is_standalone else None
     nodes_with_reserves = [

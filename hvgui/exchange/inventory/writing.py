@@ -45,6 +45,7 @@ from hvgui.exchange.inventory.sections.base_images import images_table
 from hvgui.exchange.inventory.sections.checkpoint_files import kept_parents_table
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table
 from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
+from hvgui.exchange.inventory.sections.hidden_files import with_sizes_as_read
 from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_resources_table, parent_table
 from hvgui.exchange.inventory.sections.networks_and_switches import host_networks_table
 from hvgui.exchange.inventory.sections.node_drives import drives_table, shares_section
@@ -545,7 +546,7 @@ def _checkpoints(cluster: Cluster, vm: VirtualMachine) -> dict[str, Value]:
             **_checkpoint_settings(cluster, vm, checkpoint),
             **({} if checkpoint.purpose is None else {"SnapshotType": checkpoint.purpose.value}),
             **({"IsAutomaticCheckpoint": True} if checkpoint.is_automatic else {}),
-            "HardDrives": [_drive(disk) | kept_parents_table(vm, disk, checkpoint.parent) for disk in checkpoint.disks],
+            "HardDrives": [_checkpoint_drive(vm, disk, checkpoint.parent) for disk in checkpoint.disks],
         }
         for checkpoint in shown(vm.snapshots)
     ]
@@ -620,7 +621,11 @@ def _demand_bytes(vm: VirtualMachine, demand: LoadCurve) -> int:
 
 def _vm_drive(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
     parents = chain_table(vm, disk) | parent_table(vm, disk) | kept_parents_table(vm, disk, vm.current_snapshot)
-    return _drive(disk) | parents | images_table(cluster, vm, disk)
+    return with_sizes_as_read(_drive(disk) | parents | images_table(cluster, vm, disk), vm, disk)
+
+
+def _checkpoint_drive(vm: VirtualMachine, disk: VirtualDisk, base: int) -> dict[str, Value]:
+    return with_sizes_as_read(_drive(disk) | kept_parents_table(vm, disk, base), vm, disk)
 
 
 def _drive(disk: VirtualDisk) -> dict[str, Value]:

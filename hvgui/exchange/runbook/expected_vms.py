@@ -16,7 +16,7 @@ from hvgui.requests.core.request_in_lab import RequestInLab
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover.resiliency import SetVmResiliency
-from hvgui.requests.migration.storage_migration import MoveStorage, relocation
+from hvgui.requests.migration.storage_migration import MoveStorage, after_relocation, relocation
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddController, AddDisks, RemoveController, RemoveDisk
 from hvgui.requests.vms import settings, snapshots
@@ -124,9 +124,9 @@ def _with_storage(request: Request, cluster: Cluster, vm: VirtualMachine) -> Vir
         case RemoveDisk():
             return replace(vm, disks=tuple(disk for disk in vm.disks if disk.slot != request.slot))
         case MoveStorage() if request.volume in (None, *cluster.volumes) and request.to in (None, *cluster.nodes):
-            moved = dict(relocation(cluster, vm, request).files)
+            moved = after_relocation(vm, relocation(cluster, vm, request))
             owner = vm.owner if request.to is None else request.to
-            return replace(vm, disks=tuple(moved[disk.key] for disk in vm.disks), owner=owner)
+            return replace(moved, owner=owner)
     return None
 
 

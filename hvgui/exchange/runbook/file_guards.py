@@ -14,6 +14,7 @@ from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.guards import file_is_gone, value_is
 from hvgui.exchange.runbook.plan import ONE
 from hvgui.exchange.runbook.vm_guards import merged_file
+from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.powershell import (
     HAS_FILE,
     get_drive,
@@ -73,8 +74,15 @@ def _discarded_files_are_its_own(request: Request, _cluster: Cluster, _vm: Virtu
 
 
 @VM_NEEDS.register(MoveStorage)
-def _files_can_move(_request: MoveStorage, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
-    yield "Assert-OwnFiles $vm 'move'"
+def _files_can_move(request: MoveStorage, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if not request.only:
+        yield "Assert-OwnFiles $vm 'move'"
+        return
+    for disk in request.moved_disks(cluster, vm):
+        drive = f"-Drive ({get_drive('$vm', disk.slot)}{ONE})"
+        if path := real_path(vm, merged_file(vm, disk)):
+            yield f"Assert-Files $vm {quoted(path)} {drive}"
+        yield f"Assert-OwnFiles $vm 'move' -Drive @(Get-DrivesAt $vm {quoted(slot_text(disk.slot))})"
 
 
 @VM_NEEDS.register(SetDvdDrive)

@@ -18,7 +18,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.vms.protection import disk_chains
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import MIB
@@ -89,7 +89,7 @@ def _vm_state(commands: WrittenLines) -> Iterator[str]:
 @NO_WAY_BACK.register(*SAVES, *STARTS, *_MOVES_OFFLINE, *_ON_FILES, "Remove-VM")
 def _volumes_online(commands: WrittenLines) -> Iterator[str]:
     if vm := commands.changed_vm:
-        for volume in dict.fromkeys(disk.volume for disk in disks_and_images(commands.cluster, vm)):
+        for volume in dict.fromkeys(disk.volume for disk in needed_files(commands.cluster, vm)):
             yield from _is_online(commands.cluster, volume)
 
 

@@ -14,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import (
     VirtualMachine,
     VmState,
@@ -32,6 +33,7 @@ from hvgui.exchange.runbook.plan import ONE
 from hvgui.exchange.runbook.step_parts import vms_in
 from hvgui.exchange.runbook.vm_guards import vm_into_variable, vm_lookup
 from hvgui.requests.checks.automatic_checkpoints import HAS_AUTOMATIC_BASE, powered_off_among
+from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.checks.incoming_vm import folder_of
 from hvgui.requests.checks.merging import max_merge_bytes
 from hvgui.requests.checks.space_checks import shortage
@@ -57,6 +59,7 @@ _EMPTY_FILE_BYTES = 4 * MIB
 """The size of a new differencing disk."""
 _ITS_NODE = "$vm.ComputerName"
 _ITS_FILES = "(Get-DiskFilesSize $vm)"
+_ITS_MEMORY_FILE = "(Get-MemoryFileSize $vm)"
 _ITS_MEMORY = "(Get-MemorySize $vm)"
 _MAY_SAVE = f"Save-VM {HAS_AUTOMATIC_BASE}"
 """The usage with which a script saves a VM that the lab expects to be turned off."""
@@ -210,7 +213,18 @@ def _moved_files(commands: WrittenLines) -> Iterator[_Write]:
     if request.to is not None and request.takes_vm(vm):
         node = _host(commands.cluster, request.to)
     folder = quoted(request.destination(commands.cluster, vm))
-    yield _Write(f"the files of {vm.name}", node, folder, f"({_ITS_FILES} + (Get-MemoryFileSize $vm))")
+    sizes = _sizes_of_parts(commands.cluster, request, vm) if request.only else (_ITS_FILES, _ITS_MEMORY_FILE)
+    yield _Write(f"the files of {vm.name}", node, folder, f"({' + '.join(sizes) or 0})")
+
+
+def _sizes_of_parts(cluster: Cluster, request: MoveStorage, vm: VirtualMachine) -> Iterator[str]:
+    for disk in request.moved_disks(cluster, vm):
+        yield f"(Get-OwnFilesSize $vm @(Get-DrivesAt $vm {quoted(slot_text(disk.slot))}))"
+    uses = [folder.use for folder in request.moved_folders(cluster, vm)]
+    if FileUse.CONFIGURATION in uses:
+        yield _ITS_MEMORY_FILE
+    if FileUse.CHECKPOINTS in uses:
+        yield "(Get-CheckpointMemorySize $vm)"
 
 
 def _disks_that_move_on(commands: WrittenLines, vm: VirtualMachine) -> Iterator[_Write]:

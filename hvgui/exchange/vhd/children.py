@@ -5,6 +5,7 @@ A parent doesn't record its children, so only those in its own folder can be fou
 
 from __future__ import annotations
 
+import subprocess
 import uuid
 from collections.abc import Sequence
 from pathlib import Path
@@ -45,6 +46,38 @@ def ruin_text(parent: Path, children: Sequence[Path]) -> str:
         f"Changing {one_line(parent.name)} would ruin its differencing {disks} {names}. "
         "Children in other folders can't be seen."
     )
+
+
+def why_merge_breaks(merged: Path) -> str:
+    """Return the sentences on the disks that merging one into its parent would break, or nothing.
+
+    Those beside it are ruined. Those above it only lose their parent, and can be reconnected to the one below that.
+    Raises VhdError and OSError.
+    """
+    parent = parent_of(merged)
+    if parent is None:
+        return ""
+    siblings = children_beside(parent, except_for=merged)
+    sentences = [ruin_text(parent, siblings)] if siblings else []
+    if children := children_beside(merged):
+        names = list_names([one_line(disk.name) for disk in _with_all_above(children)])
+        sentences.append(f"Merging {one_line(merged.name)} would break the chain of {names}.")
+        sentences.append(reconnection_text(merged, children, parent))
+    return " ".join(sentences)
+
+
+def reconnection_text(merged: Path, children: Sequence[Path], parent: Path) -> str:
+    """Return the sentence with the commands that give the children of a merged disk its parent."""
+    commands = (["hvgui", "vhd", "reconnect", str(child), "--parent", str(parent.resolve())] for child in children)
+    lines = [one_line(subprocess.list2cmdline(command)) for command in commands]
+    return f"After the merge, and before you delete {one_line(merged.name)}, run `{'` and `'.join(lines)}`."
+
+
+def _with_all_above(children: Sequence[Path]) -> list[Path]:
+    disks = list(children)
+    for disk in disks:  # The list grows during the loop.
+        disks += [child for child in children_beside(disk) if child not in disks]
+    return disks
 
 
 def _content_id(path: Path) -> uuid.UUID | None:

@@ -109,11 +109,14 @@ def _merge_into_parent(child: Path, parent_path: Path, watch: Watch) -> None:
 
 
 def reconnect(path: Path, parent: Path) -> None:
-    """Reconnect a differencing disk to a parent that has moved. Raises VhdError if that is a different disk."""
+    """Reconnect a differencing disk to a parent that has moved, or into which its parent was merged.
+
+    Raises VhdError if that is a different disk.
+    """
     with new_file(path, overwrite=True) as file, open_without_parents(path) as child, open_image(parent) as image:
         if child.kind is not VhdType.DIFFERENCING:
             raise VhdError(f"can't reconnect {path.name} because it isn't a differencing disk")
-        if image.content_id not in child.parent_ids:
+        if image.content_id not in child.parent_ids and not _has_merged_parent_of(path, image):
             raise VhdError(f"{parent.name} isn't the parent of {path.name}")
         if image.size_bytes != child.size_bytes:
             raise VhdError(f"{parent.name} and {path.name} have different sizes")
@@ -122,6 +125,18 @@ def reconnect(path: Path, parent: Path) -> None:
         writer = same_disk_writer(file, child, path, image)
         _copy_own_sectors(child, writer, ignore_progress)
         writer.finish()
+
+
+def _has_merged_parent_of(child: Path, image: Image) -> bool:
+    """Return whether a disk has all the data of a child's parent. Unlike a VHDX, a VHD doesn't note such a merge."""
+    try:
+        with open_image(child) as above:
+            middle = above.parent
+            if middle is None or middle.parent is None or not middle.parent.path.samefile(image.path):
+                return False
+            return all(middle.read(*part) == image.read(*part) for part in middle.own_ranges())
+    except VhdError:
+        return False
 
 
 def _refuse_target_in_chain(image: Image, target: Path) -> None:

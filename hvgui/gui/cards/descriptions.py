@@ -13,6 +13,7 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, MEMORY_DEMAND, MEMORY_IN_USE, is_reserve_unknown
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -85,7 +86,7 @@ def _about_volume(cluster: Cluster, volume: Volume) -> Iterator[str]:
     if not source_of(cluster, RecordFact.USED_SPACE, volume).is_stand_in:
         yield tr("{use} used", use=part_of(volume.used_bytes, volume.size_bytes))
     yield tr("Server {name}" if volume.share else "Coordinator {name}", name=coordinator_text(cluster, volume))
-    yield counted(len(cluster.vms_on_volume(volume.id)), "{count} virtual machine", "{count} virtual machines")
+    yield counted(len(StoragePlace(volume.id).vms_in(cluster)), "{count} virtual machine", "{count} virtual machines")
 
 
 def _about_migration(view: ClusterView, task: Task, only: NodeId | None) -> Iterator[str]:

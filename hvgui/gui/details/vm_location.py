@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, needed_folders
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.gui.model.labels.vms import node_name
@@ -25,7 +25,7 @@ _MAX_PLACES = 2
 
 def describe_location(cluster: Cluster, vm: VirtualMachine, state: str) -> tuple[str, tuple[ObjectLink, ...]]:
     """Return `Running on HOST1, stored on Volume2.` with its links. Without a state, the sentence begins at `on`."""
-    places = places_of(cluster, vm.disks)
+    places = places_of(cluster, (*vm.disks, *(folder.as_file for folder in needed_folders(vm))))
     if source_of(cluster, Topic.VM_DISKS, vm).is_stand_in:
         places = []
     named = [(node_name(cluster, vm.owner), node_ref(vm.owner))]

@@ -85,6 +85,8 @@ class SpaceChange:
     """Whether the volume's used space includes the new files already."""
     is_leaving: bool = False
     """Whether the VMs in focus move elsewhere."""
+    staying_bytes: int = 0
+    """The part of their files that doesn't."""
     late_bytes: int = 0
     """The part of booked files that only takes its space at the end, as the memory file of a moved VM does."""
     is_minimum: bool = False
@@ -160,7 +162,7 @@ def space_picture(
         parts = [*_largest_vms(cluster, use.vms, min_share * whole_bytes), *without_vm]
     else:
         others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
-        parts = [others, *without_vm, own]
+        parts = [others, *without_vm, *_staying_and_leaving(own, change)]
     parts = [part for part in parts if part.size_bytes > 0 or (part.is_minimum and part.vm is not None)]
     if change.added_bytes or change.max_bytes:
         note = _growth_note(change)
@@ -274,6 +276,15 @@ def _others_and_focus(
         return others, SpacePart(kind, label, own_bytes - attached_bytes, is_minimum=_has_unread_files(own))
     vm = cluster.vms[own[0].vm]
     return others, SpacePart(kind, vm.name, own_bytes - attached_bytes, _vm_note(own[0]), vm.id, own[0].is_minimum)
+
+
+def _staying_and_leaving(own: SpacePart, change: SpaceChange) -> list[SpacePart]:
+    """Return the part of the VMs in focus, as two if only some of their files leave."""
+    if not change.staying_bytes:
+        return [own]
+    staying_bytes = min(change.staying_bytes, own.size_bytes)
+    staying = SpacePart(SpacePartKind.FOCUS, tr("Stays"), staying_bytes, vm=own.vm)
+    return [staying, SpacePart(own.kind, tr("Leaves"), own.size_bytes - staying_bytes, "", own.vm, own.is_minimum)]
 
 
 def _has_unread_files(vms: Iterable[VmSpace]) -> bool:

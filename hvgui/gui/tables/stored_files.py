@@ -88,7 +88,8 @@ class StoredFileTable(RecordTable):
             is_image = is_base_image(cluster, disk)
             return StoredFiles(disk.name, space, disk.path, disks=(disk,), place=place, is_image=is_image)
         disks = tuple(disk for disk in record.disks if place.holds(cluster, disk))
-        file_names = ", ".join(disk.name for disk in disks)
+        folders = (tr(folder.use.value) for folder in record.folders if place.holds(cluster, folder.as_file))
+        file_names = ", ".join((*(disk.name for disk in disks), *folders))
         name = self._cluster_view.vm_label(record)
         return StoredFiles(name, vm_space(cluster, record, place), file_names, record, disks, place)
 

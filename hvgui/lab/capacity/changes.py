@@ -149,8 +149,9 @@ def without_old_nodes(cluster: Cluster, old: Collection[NodeId]) -> Cluster | No
     for vm in sorted(cluster.vms.values(), key=lambda vm: -vm.assigned_bytes):
         node = vm.owner if vm.owner in new else max(new, key=after.free_bytes_on)
         disks = tuple(disk for disk in vm.disks if disk.volume is not None)
+        folders = tuple(folder for folder in vm.folders if folder.volume is not None)
         untied = replace(with_discs(vm, ()), devices=(), local_files=(), tpm_guardians=(), virtual_sans=())
-        after.put(replace(untied, owner=node, disks=disks, possible_owners=None, preferred_owners=()))
+        after.put(replace(untied, owner=node, disks=disks, folders=folders, possible_owners=None, preferred_owners=()))
     for volume in cluster.volumes.values():
         after.put(replace(volume, coordinator=new[0]))
     for server in cluster.nodes.values():

@@ -21,6 +21,8 @@ from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
+from hvgui.requests.migration.move_outcomes import notes_on_parts
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
@@ -43,7 +45,8 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
         case "failed":
             return will_fail(forecast.message)
         case _:
-            return _success_text(cluster, request, forecast)
+            notes = notes_on_parts(cluster, (request,)) if isinstance(request, MoveStorage) else ()
+            return " ".join((_success_text(cluster, request, forecast), *notes))
 
 
 def will_fail(message: str) -> str:

@@ -9,7 +9,7 @@ import numpy as np
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, file_bytes
-from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
+from hvgui.cluster.records.vms import VirtualMachine, VmState, beside_checkpoint_memory, memory_file_bytes
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of
@@ -141,7 +141,8 @@ def forecast_snapshot_request(
     free_bytes = 0
     # Without a snapshot to take, the fork has the result already.
     counted_in = world.cluster if takes_snapshot else fork.cluster
-    for place in places_of(counted_in, vm.disks[:1]):
+    written_beside = beside_checkpoint_memory(vm, vm.disks) if written_bytes else vm.disks[:1]
+    for place in places_of(counted_in, written_beside):
         room_bytes = known_room(counted_in, place)
         if room_bytes is None:
             continue

@@ -26,7 +26,7 @@ from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Lun, Slot, Volume
 from hvgui.cluster.records.storage_pool import Resiliency
-from hvgui.cluster.records.vm_settings import Clients, IntegrationService, Load
+from hvgui.cluster.records.vm_settings import FOLDER_USES, Clients, IntegrationService, Load
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId, every_kind
@@ -43,6 +43,7 @@ from hvgui.lab.scenarios.vms import FAILOVER_READERS, RESOURCE_READERS, Reader, 
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import DiskToAdd, ExistingDisk, NewDisk, PassThroughDisk
+from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.checks.incoming_vm import ExportFacts
 from hvgui.requests.checks.new_vm_checks import next_id
 from hvgui.requests.core.entered_values import (
@@ -53,6 +54,7 @@ from hvgui.requests.core.problems import blockers, no_cluster_problem
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.failover.quorum import SetHeartbeat
 from hvgui.requests.failover.repairs import Repair
+from hvgui.requests.migration.moved_parts import VmPart, own_name
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
 from hvgui.requests.storage.pool import CreateVolume
@@ -317,6 +319,30 @@ def _read_slot(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -
     return (Controller(match[1].upper()), int(match[2]), int(match[3]))
 
 
+def _read_parts(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[VmPart, ...] | None:
+    """Read the disks and folders that move. A disk is given by its name or its controller location."""
+    names = table.texts("only")
+    if names is None or vm is None:
+        return None
+    if not names:
+        raise table.error("name at least one disk or folder, or leave out this key to move the whole VM.", "only")
+    return tuple(_find_part(table, vm, name.strip()) for name in names)
+
+
+def _find_part(table: Table, vm: VirtualMachine, name: str) -> VmPart:
+    folders = {use.value.casefold(): use for use in FOLDER_USES}
+    if name.casefold() in folders:
+        return folders[name.casefold()]
+    if match := _SLOT.fullmatch(name):
+        return (Controller(match[1].upper()), int(match[2]), int(match[3]))
+    named = [disk for disk in vm.disks if name.casefold() in (disk.name.casefold(), own_name(vm, disk).casefold())]
+    if len(named) == 1:
+        return named[0].slot
+    choices = ["'configuration'", *(f"'{slot_text(disk.slot)}' ({own_name(vm, disk)})" for disk in vm.disks[:8])]
+    trouble = "several disks" if named else "no disk"
+    raise table.error(f"{vm.name} has {trouble} named '{name[:80]}'. Use one of {', '.join(choices)}.", "only")
+
+
 def _read_disk_key(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskKey | None:
     path = table.text("path")
     owner = read_field(table, "node", NodeId, record)
@@ -334,6 +360,7 @@ STORAGE_READERS: dict[str, Reader] = {
     "slot": _read_slot,
     "key": _read_disk_key,
     "disks": _read_disks,
+    "only": _read_parts,
 }
 
 

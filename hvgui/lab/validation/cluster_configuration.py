@@ -11,7 +11,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.validation import Listing, ValidationFinding, Verdict
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import lun_is_online
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
@@ -101,7 +101,7 @@ def _check_owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _has_node_and_volumes(subject: ValidatedCluster, vm: VirtualMachine) -> bool:
     cluster = subject.cluster
-    volumes = (cluster.volumes[disk.volume] for disk in disks_and_images(cluster, vm) if disk.volume is not None)
+    volumes = (cluster.volumes[disk.volume] for disk in needed_files(cluster, vm) if disk.volume is not None)
     return cluster.nodes[vm.owner].is_up and all(cluster.luns[volume.lun].up for volume in volumes)
 
 

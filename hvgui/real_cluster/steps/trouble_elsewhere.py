@@ -9,7 +9,7 @@ from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.values.ids import NodeId
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.proposal import StepProposal
@@ -84,7 +84,7 @@ def _is_statement_elsewhere(statement: Statement, vm: VirtualMachine, cluster: C
     if statement.aspect in _AFTER_NODE_FAILURE:
         return True
     if statement.volume is not None:
-        return all(disk.volume != statement.volume for disk in disks_and_images(cluster, vm))
+        return all(disk.volume != statement.volume for disk in needed_files(cluster, vm))
     if statement.node is not None:
         return statement.node != vm.owner
     return bool(statement.vms)

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import FileUse, HostDevice, LocalFile, first_level_of
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, needs_folder
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.core.problems import Problem
@@ -26,13 +26,12 @@ def binding_files(vm: VirtualMachine) -> list[LocalFile]:
     """Return the local files without which the VM can't start. An empty folder isn't needed."""
     if not vm.local_files:
         return []
-    is_needed = {
-        FileUse.CONFIGURATION: True,
-        FileUse.PARENT_DISK: any(disk.kind is DiskKind.DIFFERENCING for disk in vm.disks),
-        FileUse.CHECKPOINTS: bool(vm.snapshots),
-        FileUse.SMART_PAGING: False,
-    }
-    return [file for file in vm.local_files if is_needed[file.use]]
+    has_parents = any(disk.kind is DiskKind.DIFFERENCING for disk in vm.disks)
+
+    def is_needed(use: FileUse) -> bool:
+        return has_parents if use is FileUse.PARENT_DISK else needs_folder(vm, use)
+
+    return [file for file in vm.local_files if is_needed(file.use)]
 
 
 def local_file_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:

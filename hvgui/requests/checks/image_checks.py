@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.base_images import all_images_of, is_used_by_others
 from hvgui.cluster.rules.storage.file_users import disk_files
+from hvgui.cluster.rules.vms.protection import chain_below
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes
@@ -76,10 +77,15 @@ def has_parent_of_unread_size(cluster: Cluster, vm: VirtualMachine) -> bool:
     if any(not image.file_bytes for image in all_images_of(cluster, vm)):
         return True
     lowest_disks = vm.snapshots[0].disks if vm.snapshots else vm.disks
+    return any(_has_unread_parent(vm, disk) for disk in lowest_disks if disk.kind is DiskKind.DIFFERENCING)
+
+
+def _has_unread_parent(vm: VirtualMachine, disk: VirtualDisk) -> bool:
+    if not _is_checkpoint_file(disk):
+        return not disk.parent
     # Below the file of a checkpoint that isn't listed lies the VM's own disk, of which the lab has no record.
-    return any(
-        disk.kind is DiskKind.DIFFERENCING and (not disk.parent or _is_checkpoint_file(disk)) for disk in lowest_disks
-    )
+    chain = chain_below(vm, disk)
+    return chain is None or not chain.has_all_sizes or vm.protection.has_unread_chain
 
 
 def _lacks_parent(file: VirtualDisk) -> bool:

@@ -16,8 +16,8 @@ from hvgui.cluster.records.vms import (
     ReadFault,
     VirtualMachine,
     VmState,
+    configuration_file,
     file_bytes_at_boot,
-    first_virtual_disk,
     growth_at_start,
     reserves_memory_file,
 )
@@ -107,7 +107,7 @@ def _growing_by_place(cluster: Cluster, vms: Iterable[VirtualMachine]) -> dict[S
         is_shrunk = 0 < vm.assigned_bytes < vm.memory.settings.startup_bytes
         if not is_shrunk or not reserves_memory_file(cluster.profile, vm):
             continue
-        disk = first_virtual_disk(vm)
+        disk = configuration_file(vm)
         if disk is not None:
             place = StoragePlace.of(cluster, disk) if disk.volume is None else on_volumes[disk.volume]
             by_place[place].append(vm)

@@ -18,7 +18,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import FileUse
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, needed_folders
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -66,6 +66,7 @@ from hvgui.requests.checks.host_rules import (
     soft_rule_warnings,
     without_affinity_rules,
 )
+from hvgui.requests.checks.lost_folders import lost_folder_problems
 from hvgui.requests.checks.migration_networks import (  # noqa: F401  released names of this module
     migration_network,
     network_order,
@@ -127,7 +128,7 @@ def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, i
         *problems,
         *processor_problems(cluster, vm, to),
         *memory_problems(cluster, vm, to),
-        *storage_problems(cluster, vm, to),
+        *(storage_problems(cluster, vm, to) or lost_folder_problems(cluster, vm)),
         *(apart_problems(cluster, vm, to) if vm.anti_affinity else ()),
         *slow_storage_problems(cluster, vm),
     )
@@ -301,6 +302,8 @@ def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
             problems += _disk_problems(cluster, vm, disk, to)
     for image in images_of(cluster, vm):
         problems += _image_problems(cluster, vm, image, to)
+    for folder in needed_folders(vm):
+        problems += _disk_problems(cluster, vm, folder.as_file, to)
     return tuple(dict.fromkeys(problems)) if problems else ()
 
 
@@ -472,9 +475,12 @@ def _migration_count_text(number: int) -> str:
 
 
 def own_luns(cluster: Cluster, vm: VirtualMachine) -> tuple[LunId, ...]:
-    """Return the LUNs of the VM's disks that aren't Cluster Shared Volumes. They change their owner with the VM."""
+    """Return the LUNs of the VM's files that aren't Cluster Shared Volumes. They change their owner with the VM."""
     luns: tuple[LunId, ...] = ()
-    for disk in vm.disks:
+    files = vm.disks
+    if vm.folders:
+        files += tuple(folder.as_file for folder in needed_folders(vm))
+    for disk in files:
         lun = disk.lun if disk.volume is None else None
         if lun is not None and lun not in luns and cluster.luns[lun].use is not LunUse.SHARED_VOLUME:
             luns += (lun,)

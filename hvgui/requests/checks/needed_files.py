@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.base_images import vms_on_image
 from hvgui.cluster.rules.storage.file_users import other_users, real_path, vms_built_on
+from hvgui.cluster.rules.storage.written_images import changed_image, why_disks_dont_open, writers_of_images
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
@@ -19,6 +20,7 @@ from hvgui.requests.core.request import node_name
 
 FILE_NEEDED = "file-needed"
 WRITES_TO_PARENT = "writes-to-parent"
+IMAGE_IN_USE = "image-in-use"
 
 
 def needed_file_problems(
@@ -62,8 +64,18 @@ def _vms_with_unread_files(cluster: Cluster) -> list[VmId]:
     ]
 
 
+def unopened_disk_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Return why a start fails on a base image. It only does so once it has begun, as in Hyper-V."""
+    if why := why_disks_dont_open(cluster, vm):
+        return (warning(IMAGE_IN_USE, f"{vm.name} can't start because {why}."),)
+    return ()
+
+
 def written_parent_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Warn before a VM starts whose disk is the parent of another VM's, as that of a template may be."""
+    # Health's finding says it for a VM whose own image is written to.
+    if not changed_image(cluster, vm) and not any(writers_of_images(cluster, vm)):
+        yield from unopened_disk_problems(cluster, vm)
     for disk in vm.disks:
         if children := _children_of(cluster, vm, disk):
             names = user_names(cluster, children, vm)

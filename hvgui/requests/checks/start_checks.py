@@ -16,7 +16,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings, Scheduling
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import inner_switches, lacking_switches
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.vms.dynamic_memory import BALLOON_BYTES_PER_SECOND, reclaimable_bytes
 from hvgui.cluster.rules.vms.guests import system_of
@@ -136,12 +136,12 @@ def _owner_problems(vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
 
 
 def _disk_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Check that the node can access every disk and base image."""
-    files = disks_and_images(cluster, vm)
+    """Check that the node can access every file that the VM needs."""
+    files = needed_files(cluster, vm)
     unreachable = [disk.name for disk in files if not disk_access(cluster, vm.owner, disk).is_there]
     leaving = [volume.name for volume in _volumes(cluster, vm) if volume.going is not None]
     if leaving:
-        text = f"{leaving[0]}, which contains disks of {vm.name}, is being taken offline or moved."
+        text = f"{leaving[0]}, which contains files of {vm.name}, is being taken offline or moved."
         return (Problem("volume-leaves", text, "Wait until the operation has finished, and bring the volume online."),)
     if not unreachable:
         return ()
@@ -153,7 +153,7 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
 
 
 def _volumes(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume, ...]:
-    return tuple(cluster.volumes[disk.volume] for disk in disks_and_images(cluster, vm) if disk.volume is not None)
+    return tuple(cluster.volumes[disk.volume] for disk in needed_files(cluster, vm) if disk.volume is not None)
 
 
 def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:

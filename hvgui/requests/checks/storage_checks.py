@@ -29,6 +29,8 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
+from hvgui.requests.checks.host_rules import device_problems
+from hvgui.requests.checks.lost_folders import folder_loss_warnings, lost_folder_problems
 from hvgui.requests.checks.space_checks import read_again, reserve_warnings, shortage, unread_space_warnings
 from hvgui.requests.core.problems import Problem, space_warning, vm_names, warning
 
@@ -106,6 +108,12 @@ def _place_below(cluster: Cluster, vm: VirtualMachine, least_bytes: int) -> str:
             return f"the pool of {place.name_in(cluster)}"
         return place.name_in(cluster)
     return ""
+
+
+def save_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that a VM can be saved: it uses no device of its node, and its memory file can be written."""
+    storage = lost_folder_problems(cluster, vm) or save_room_problems(cluster, vm)
+    return (*device_problems(cluster, vm), *storage)
 
 
 def save_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -211,12 +219,12 @@ def pauses_without_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def vms_on_san(cluster: Cluster, san: SanId) -> tuple[VmId, ...]:
-    """Return the VMs with disks or images on any LUN of a SAN, by ID."""
+    """Return the VMs that need a file on any LUN of a SAN, by ID."""
     return tuple(sorted({vm for lun in cluster.luns.values() if lun.san == san for vm in vms_above(cluster, lun.id)}))
 
 
 def vms_above(cluster: Cluster, lun: LunId) -> tuple[VmId, ...]:
-    """Return the VMs with disks or images on a LUN, or on its Cluster Shared Volume, by ID."""
+    """Return the VMs that need a file on a LUN, or on its Cluster Shared Volume, by ID."""
     vms = set(vms_needing_lun(cluster, lun))
     for volume in cluster.volumes.values():
         if volume.lun == lun:
@@ -337,8 +345,11 @@ def loss_warnings(
             f"{longest}."
         )
         problems.append(warning("vms-stop", text, f"{consequence} {manual_start_note(cluster)}".rstrip()))
-    sharing = _losing_shared_disks(cluster, _with_records(cluster, records), vms)
-    if sharing := tuple(vm for vm in sharing if vm not in changed.get(Access.NONE, ())):
+    after = _with_records(cluster, records)
+    paused = set(changed.get(Access.NONE, ()))
+    problems += folder_loss_warnings(cluster, after, [vm for vm in vms if vm not in paused])
+    sharing = _losing_shared_disks(cluster, after, vms)
+    if sharing := tuple(vm for vm in sharing if vm not in paused):
         text = f"A shared disk will be detached from {vm_names(cluster, sharing)}."
         consequence = "Virtual machines keep running without a shared disk, and Hyper-V checks for it every 10 minutes."
         problems.append(warning("shared-disks-lost", text, consequence))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.core.problems import FILLS_VOLUME
+from hvgui.requests.migration.moved_parts import NEEDS_WHOLE_VM
 from hvgui.requests.migration.storage_migration import MoveStorage
 
 MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
@@ -19,10 +20,10 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
         ),
         Condition(
             "S2",
-            "It has virtual hard disks, and no shared or pass-through disk",
+            "What moves includes no shared or pass-through disk",
             Handling.REFUSES,
-            "Remove such a disk first.",
-            codes=("no-disks", "pass-through", "shared-disk"),
+            "Move only the other files, or remove such a disk first.",
+            codes=("no-disks", "no-such-disk", "pass-through", "shared-disk"),
         ),
         Condition(
             "S3",
@@ -50,7 +51,7 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
             "S6",
             "No two files have the same name",
             Handling.WARNS,
-            "Move them to separate folders by hand.",
+            "Move one disk at a time.",
             codes=("same-file-name",),
         ),
         Condition(
@@ -78,6 +79,14 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
             "Wait. It starts when another one has ended.",
             codes=("will-wait",),
             on_host="The host can take another storage migration",
+        ),
+        Condition(
+            "S9",
+            "The selected files can move without the others",
+            Handling.REFUSES,
+            "Move all files of the VM.",
+            codes=(NEEDS_WHOLE_VM,),
+            applies=lambda _cluster, request: bool(request.only),
         ),
     ),
     lists_other_problems=True,

@@ -24,12 +24,16 @@ from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
 from hvgui.cluster.records.storage import VirtualDisk, VolumeState
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState, needed_folders
 from hvgui.cluster.results.verdict import Answer, Reason, ReasonCode
 from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node
-from hvgui.cluster.rules.storage.base_images import images_of, vms_needing_lun, vms_needing_volume
+from hvgui.cluster.rules.storage.base_images import (
+    images_of,
+    vms_needing_lun,
+    vms_running_on_volume,
+)
 from hvgui.cluster.rules.storage.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.storage.storage_access import luns_lost_with, reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -486,6 +490,8 @@ class SpareCapacity:
                 mask &= self._hosts_by_volume[disk.volume]
         for image in images_of(cluster, vm):
             mask &= 0 if image.volume is None else self._hosts_by_volume[image.volume]
+        for folder in needed_folders(vm):
+            mask &= 0 if folder.volume is None else self._hosts_by_volume[folder.volume]
         return mask
 
     @cached_property
@@ -502,7 +508,7 @@ class SpareCapacity:
 
     def _accepts(self, vm: VirtualMachine, node: NodeId) -> bool:
         """Return whether a node accepts a VM, apart from its memory and the access to its disks."""
-        bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
+        bare = replace(vm, disks=(), folders=(), assigned_bytes=0, state=VmState.CRITICAL)
         # Whether a parent disk is needed depends on the disks, which the bare VM lacks.
         return meets_needs(self.cluster, vm, node) and not refusal_of(self.cluster, (bare,), node, _PLENTY_BYTES)
 
@@ -556,9 +562,9 @@ def _stored_on(cluster: Cluster, luns: Collection[LunId]) -> list[VmId]:
     if not luns:
         return []
     vms = {vm for lun in luns for vm in vms_needing_lun(cluster, lun)}
-    vms.update(
-        vm for volume in cluster.volumes.values() if volume.lun in luns for vm in vms_needing_volume(cluster, volume.id)
-    )
+    for volume in cluster.volumes.values():
+        if volume.lun in luns:
+            vms.update(vms_running_on_volume(cluster, volume.id))
     return [vm.id for vm in _running(cluster, sorted(vms))]
 
 

@@ -10,8 +10,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import lacking_switches
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.storage.written_images import changed_image
 from hvgui.cluster.rules.vms.dynamic_memory import promised_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_needs import binding_files
@@ -83,7 +84,8 @@ def refusal_at_home(cluster: Cluster, vm: VirtualMachine, could_give_bytes: int)
     )
     if reason is not None:
         return reason
-    if not all(disk_access(cluster, node, disk).is_there for disk in disks_and_images(cluster, vm)):
+    is_reached = all(disk_access(cluster, node, disk).is_there for disk in needed_files(cluster, vm))
+    if not is_reached or changed_image(cluster, vm):
         return NodeRefusal(RefusalCode.NO_DISKS)
     if dvd_problems(cluster, vm, node):
         return NodeRefusal(RefusalCode.LOCAL_FILE, "ISO image")
@@ -207,6 +209,8 @@ def _disk_or_state_refusal(cluster: Cluster, group: Sequence[VirtualMachine], no
             is_image = all(problem.code == "local-dvd" for problem in problems)
             if is_image:
                 return NodeRefusal(RefusalCode.LOCAL_FILE, "ISO image")
+            return NodeRefusal(RefusalCode.NO_DISKS)
+        if cluster.vms_by_parent_path and changed_image(cluster, vm):
             return NodeRefusal(RefusalCode.NO_DISKS)
     for vm in group:
         if vm.state is VmState.SAVED and blockers(processor_problems(cluster, vm, node)):

@@ -19,7 +19,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import is_open_to_all
 from hvgui.cluster.rules.vms.dynamic_memory import can_release_memory, reclaimable_bytes
 from hvgui.cluster.rules.vms.guests import system_of
@@ -116,7 +116,7 @@ class PlainRooms:
     def is_cut_off(self, group: Sequence[VirtualMachine]) -> bool:
         """Return whether no node can access the storage of one of the VMs."""
         for vm in group:
-            for disk in disks_and_images(self._cluster, vm):
+            for disk in needed_files(self._cluster, vm):
                 if disk.local_node is None and self._is_out_of_reach(vm, disk):
                     return True
         return False
@@ -124,7 +124,7 @@ class PlainRooms:
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
         cluster = self._cluster
         alone = msgspec.structs.replace(disk, parent="")
-        with_this_disk = msgspec.structs.replace(vm, disks=(alone,), dvd=None, local_files=())
+        with_this_disk = msgspec.structs.replace(vm, disks=(alone,), dvd=None, local_files=(), folders=())
         working = (node.id for node in cluster.up_nodes)
         lacks_access = (bool(blockers(storage_problems(cluster, with_this_disk, node))) for node in working)
         # Out of reach for all working nodes, if there is at least one.

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, possible_gaps
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, GapScope
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.needs import Needs
 
@@ -228,6 +228,6 @@ def _nodes_of(needs: Needs) -> Iterable[NodeId]:
 
 
 def _volumes_of(cluster: Cluster, needs: Needs) -> list[Volume]:
-    of_disks = (disk.volume for vm in needs.vms for disk in disks_and_images(cluster, vm))
+    of_disks = (disk.volume for vm in needs.vms for disk in needed_files(cluster, vm))
     numbers = dict.fromkeys((*needs.volumes, *of_disks))
     return [cluster.volumes[number] for number in numbers if number is not None and number in cluster.volumes]

@@ -43,7 +43,7 @@ from hvgui.requests.findings.setup import (
     missing_network_findings,
 )
 from hvgui.requests.findings.unknowns import JoinedUnknown, unknown_warnings
-from hvgui.requests.findings.vm_files import file_findings
+from hvgui.requests.findings.vm_files import changed_image_findings, file_findings
 from hvgui.requests.findings.volumes import volume_findings
 from hvgui.requests.findings.witness import failed_witness_findings, inner_witness_findings
 from hvgui.requests.health.report import HealthFinding
@@ -69,6 +69,7 @@ _GENERAL_FINDERS: dict[Finder, tuple[str, ...]] = {
 SHARED_FINDERS: dict[Callable[..., Iterator[HealthFinding]], tuple[str, ...]] = {
     system_drive_findings: ("validate:system.system-drive",),
     fat_drive_findings: ("fat-drive",),
+    changed_image_findings: ("chain-broken",),
 }
 """Health calls these too, without an effect. They then look at the whole cluster."""
 _INVENTORY_FINDERS: dict[Finder, tuple[str, ...]] = {

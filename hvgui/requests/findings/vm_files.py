@@ -8,13 +8,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.protection import UnopenedFile
+from hvgui.cluster.records.protection import CHECKPOINT_FILES, UnopenedFile
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.written_images import changed_image, writers_of_images
 from hvgui.cluster.rules.vms.protection import (
     MAX_CHAIN_LINKS,
     age_text,
@@ -40,9 +41,6 @@ from hvgui.requests.findings.parts import (
 )
 from hvgui.requests.findings.unmovable_vms import local_disk, local_file, path_in_renamed_storage
 from hvgui.requests.health.report import HealthFinding, HealthFix
-
-_MERGE_BY_HAND = "Back it up, shut it down, and merge each file into its parent with Merge-VHD, the newest first."
-
 
 _COPY_FIRST = "Don't merge, move or restart it. Back it up from inside the guest"
 
@@ -119,18 +117,18 @@ def leftover_files(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None
     if links > MAX_CHAIN_LINKS:
         title = f"{vm.name} runs on a chain of {links:,} differencing disks"
         consequence = "Such a chain is slow, and starts, merges and backups can fail."
-        advice = "Delete its checkpoints, the oldest first." if links == listed else _MERGE_BY_HAND
+        advice = "Delete its checkpoints, the oldest first." if links == listed else _advice_to_merge(vm)
         return on_vm("leftover-files", vm, WARNING, title, consequence, advice)
     if unlisted := [(disk, chain) for disk, chain in chains if chain.unlisted_files]:
         count = count_of(sum(chain.unlisted_files for _, chain in unlisted), "checkpoint file")
         if vm.protection.has_unread_chain:
             count = f"at least {count}"
-        size_bytes = sum(disk.file_bytes for disk, _ in unlisted)
+        size_bytes = sum(disk.file_bytes - chain.hidden_bytes for disk, chain in unlisted)
         consequence = f"A backup has probably left {count}. They grow unseen, and its disks can't be expanded."
-        if size_bytes and not vm.snapshots:
+        if size_bytes > 0 and not vm.snapshots:
             consequence += f" The newest data takes {format_bytes(size_bytes)}."
         title = f"{vm.name} runs on checkpoint files that Hyper-V doesn't list"
-        finding = on_vm("leftover-files", vm, WARNING, title, consequence, _MERGE_BY_HAND)
+        finding = on_vm("leftover-files", vm, WARNING, title, consequence, _advice_to_merge(vm))
         return replace(finding, endangers_instead=(RequestAction.CHECKPOINT, RequestAction.REWRITE))
     if vm.has_checkpoint_file and not source_of(cluster, RecordFact.CHECKPOINT_LIST, vm).is_known:
         consequence = "Its checkpoints weren't read, so the file may be old, or left by a backup."
@@ -138,6 +136,51 @@ def leftover_files(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None
         finding = on_vm("leftover-files", vm, INFO, f"{vm.name} runs on a checkpoint file", consequence, advice)
         return replace(finding, endangers_instead=())
     return None
+
+
+def _advice_to_merge(vm: VirtualMachine) -> str:
+    """Return how to merge a VM's chains by hand. A merge into a base image would ruin all other disks on it."""
+    own_disks: list[str] = []
+    images: list[str] = []
+    for disk, chain in disk_chains(vm):
+        paths = (disk.path, *(file.path for file in vm.checkpoint_disks if file.slot == disk.slot), *chain.parents)
+        names = [path.rpartition("\\")[2] for path in paths if not path.lower().endswith(CHECKPOINT_FILES)]
+        own_disks += names[:1]
+        images += names[1:2]
+    if not vm.has_checkpoint_file:
+        return "Back it up, shut it down, and convert its disk into a new file with Convert-VHD. Leave its base images."
+    advice = (
+        "Back it up, shut it down, and merge each checkpoint file into its parent with Merge-VHD, the newest first."
+    )
+    last = list_names(own_disks) if own_disks else "the first file that isn't a checkpoint's"
+    if images:
+        return f"{advice} Stop at {last}, and never merge that into its base image {list_names(images)}."
+    return f"{advice} Stop at {last}."
+
+
+def changed_image_findings(cluster: Cluster, effect: Effect | None = None) -> Iterator[HealthFinding]:
+    """Yield a finding for each base image that a VM has written to, with the VMs that can no longer start."""
+    if not cluster.vms_by_parent_path:
+        return
+    by_image: dict[str, list[VmId]] = {}
+    candidates = cluster.vms.values() if effect is None else effect.vms
+    for vm in candidates:
+        if vm.id in cluster.vms and not vm.state.holds_memory:
+            being_written = (image.name for _, image in writers_of_images(cluster, vm))
+            if name := changed_image(cluster, vm) or next(being_written, ""):
+                by_image.setdefault(name, []).append(vm.id)
+    for name, vms in by_image.items():
+        its = plural(len(vms), "its", "their")
+        yield HealthFinding(
+            key_of("chain-broken", name),
+            CRITICAL,
+            f"{some_vms(cluster, vms)} can't start, because {its} base image was changed",
+            f"A VM has written to {name}. Hyper-V doesn't open the disks that were created on it before.",
+            of_vms(cluster, vms),
+            HealthFix(f"Restore {name} from a backup. In the lab, undo the start of the VM that has it."),
+            Urgency.NOW,
+            len(vms),
+        )
 
 
 def file_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:

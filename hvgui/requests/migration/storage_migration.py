@@ -10,22 +10,29 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, Slot, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vm_settings import FileUse, LocalFile
-from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
+from hvgui.cluster.records.vm_settings import FOLDER_USES, FileUse, LocalFile, VmFolder
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    VmState,
+    beside_checkpoint_memory,
+    memory_file_bytes,
+)
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.file_users import comparable_path, disk_files, vms_by_attached_path
 from hvgui.cluster.rules.storage.new_files import new_folder
 from hvgui.cluster.rules.storage.storage_access import disk_access, others_with
+from hvgui.cluster.rules.storage.vm_folders import folders_of, with_folders
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, writing_in
 from hvgui.cluster.rules.vms.vm_wording import no_disks_text, vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
@@ -39,6 +46,7 @@ from hvgui.requests.checks.folder_checks import entered_folder_problems, unknown
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
 from hvgui.requests.checks.image_checks import moved_image_warnings
+from hvgui.requests.checks.lost_folders import lost_folder_problems
 from hvgui.requests.checks.migration_checks import memory_problems, processor_problems, target_problems
 from hvgui.requests.checks.migration_networks import network_problems
 from hvgui.requests.checks.needed_files import needed_file_problems
@@ -59,7 +67,18 @@ from hvgui.requests.core.powershell import comment, on_vm, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
 from hvgui.requests.core.request import node_name, vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
+from hvgui.requests.migration.moved_parts import (
+    NEEDS_WHOLE_VM,
+    VmPart,
+    chosen_folders,
+    files_of_disk,
+    move_commands,
+    part_names,
+    part_problems,
+    reduced_to,
+)
 
+_WITHOUT_THAT_DISK = "Move only its other files, or remove the disk from the virtual machine first."
 _WITH_CREDENTIAL_GUARD = 12
 """The functional level of Windows Server 2025, which turns it on."""
 
@@ -70,7 +89,25 @@ class Relocation(msgspec.Struct, frozen=True):
     files: tuple[tuple[DiskKey, VirtualDisk], ...]
     """The new location of each file, by its current record. The copies of base images come last."""
     memory_bytes: int = 0
-    """The saved memory of snapshots, which is stored next to the files."""
+    """The saved memory of snapshots, if their folder moves."""
+    folders: tuple[VmFolder, ...] | None = None
+    """The folders that move, in their new location. None: the whole VM moves, and they follow its first disk."""
+
+    @property
+    def first_file(self) -> VirtualDisk:
+        """Return a file in the new location."""
+        if self.folders and not self.files:
+            return self.folders[0].as_file
+        return self.files[0][1]
+
+    @property
+    def folder_by_slot(self) -> dict[Slot, str]:
+        """Return the new folder of each disk that moves alone."""
+        return {copy.slot: copy.path.rpartition("\\")[0] for _, copy in self.files}
+
+    def moves_folder(self, use: FileUse) -> bool:
+        """Return whether one of the VM's folders is among what moves."""
+        return self.folders is None or any(folder.use is use for folder in self.folders)
 
     @property
     def size_bytes(self) -> int:
@@ -79,14 +116,9 @@ class Relocation(msgspec.Struct, frozen=True):
 
     @property
     def bytes_by_volume(self) -> tuple[tuple[VolumeId, int], ...]:
-        """Return how much data goes to each volume. Saved memory goes with the first file."""
-        sizes: dict[VolumeId, int] = {}
-        memory_bytes = self.memory_bytes
-        for _, file in self.files:
-            if file.volume is not None:
-                sizes[file.volume] = sizes.get(file.volume, 0) + file.file_bytes + memory_bytes
-            memory_bytes = 0
-        return tuple(sizes.items())
+        """Return how much data goes to each volume."""
+        volume = self.first_file.volume
+        return () if volume is None else ((volume, self.size_bytes),)
 
     def image_copies(self, vm: VirtualMachine) -> list[VirtualDisk]:
         """Return the copies of a VM's base images. Their originals stay, because other disks may build on them."""
@@ -95,7 +127,7 @@ class Relocation(msgspec.Struct, frozen=True):
 
 
 class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
-    """Move a VM's files to another volume or LUN, or with the VM to another node. It keeps running."""
+    """Move all or some of a VM's files to other storage, or with the VM to another node. It keeps running."""
 
     facts: ClassVar[Facts] = {Topic.VM_DISKS: ("no-disks",)}
     on_azure_local = ArcLimit.UNSUPPORTED
@@ -107,13 +139,43 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     the files go to this node's own disks; that can be the node where the VM is."""
     folder: str = ""
     """A folder on a drive of that node, in which the VM gets one of its own. Empty: the host's default folder."""
+    only: tuple[VmPart, ...] = ()
+    """The disks and folders that move, without any base image. Empty: the whole VM."""
 
     def title(self, cluster: Cluster) -> str:
         name = vm_name(cluster, self.vm)
         vm = cluster.vms.get(self.vm)
         if self.to is not None and (vm is None or self.takes_vm(vm)):
             return f"Move {name} and its storage to {node_name(cluster, self.to)}"
-        return f"Move the storage of {name} to {self._target_name(cluster)}"
+        moved = "the storage" if vm is None or not self.only else part_names(vm, self.only)
+        return f"Move {moved} of {name} to {self._target_name(cluster)}"
+
+    def moves_parts(self, vm: VirtualMachine) -> bool:
+        """Return whether Hyper-V is told each file that moves. A VM without disks has only its folders to move."""
+        return bool(self.only) or not vm.disks
+
+    def moved_disks(self, cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+        """Return the disks that are copied. A move of the whole VM also copies those that are there already."""
+        if not self.only:
+            return vm.disks
+        chosen = (disk for disk in vm.disks if disk.slot in self.only)
+        return tuple(disk for disk in chosen if not self._has_files(cluster, vm, files_of_disk(vm, disk)))
+
+    def moved_folders(self, cluster: Cluster, vm: VirtualMachine) -> list[VmFolder]:
+        """Return the folders that move, where they are now."""
+        chosen = chosen_folders(vm, self.only or FOLDER_USES)
+        return [folder for folder in chosen if not self._has_files(cluster, vm, (folder.as_file,))]
+
+    def moved_part(self, cluster: Cluster, vm: VirtualMachine) -> VirtualMachine:
+        """Return the VM with only what moves, for the rules on sizes and places."""
+        if not self.moves_parts(vm):
+            return vm
+        slots = (disk.slot for disk in self.moved_disks(cluster, vm))
+        return reduced_to(vm, slots, self.moved_folders(cluster, vm))
+
+    def copied_images(self, cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+        """Return the base images of which the VM gets a copy."""
+        return () if self.only else all_images_of(cluster, vm)
 
     def _target_name(self, cluster: Cluster) -> str:
         if self.volume is not None:
@@ -133,14 +195,16 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         yield from problems
         if problems:
             return
-        yield from needed_file_problems(cluster, vm, disk_files(vm), f"move the storage of {vm.name}")
+        moved = self.moved_part(cluster, vm)
+        yield from needed_file_problems(cluster, vm, disk_files(moved), f"move the storage of {vm.name}")
         going = relocation(cluster, vm, self)
-        yield from self._space_problems(cluster, going)
-        yield from moved_image_warnings(cluster, vm)
-        yield from unknown_folder_warnings(cluster, (file for _, file in going.files))
-        if name := shared_file_name(cluster, vm):
+        yield from self._space_problems(cluster, moved, going)
+        if not self.only:
+            yield from moved_image_warnings(cluster, vm)
+        yield from unknown_folder_warnings(cluster, [file for _, file in going.files] or [going.first_file])
+        if not self.only and (name := shared_file_name(cluster, vm)):
             text = f"{vm.name} has two files named {name}. The move may fail, because it has only one target folder."
-            yield warning("same-file-name", text, "Move them to separate folders by hand.")
+            yield warning("same-file-name", text, "Move one disk at a time, which gives each file a path of its own.")
         if self.to is not None and self.takes_vm(vm):
             yield from _host_move_problems(cluster, vm, self.to)
         elif vm.highly_available and not self.is_shared:
@@ -159,14 +223,28 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if vm.state not in (VmState.RUNNING, VmState.OFF):
             text = f"Can't move the storage of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("wrong-state", text, _state_remedy(cluster, vm))
-        pass_through = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
+        disks = [disk for disk in vm.disks if not self.only or disk.slot in self.only]
+        pass_through = next((disk.name for disk in disks if disk.kind is DiskKind.PHYSICAL), None)
         if pass_through is not None:
             text = f"Can't move the storage of {vm.name} because {pass_through} is a pass-through disk."
-            yield Problem("pass-through", text, "Remove the disk from the virtual machine first.")
-        yield from _shared_disk_problems(cluster, vm)
-        if not vm.disks:
+            yield Problem("pass-through", text, _WITHOUT_THAT_DISK)
+        yield from _shared_disk_problems(cluster, vm, disks)
+        if not vm.disks and not self._has_folders_to_move(cluster, vm):
             yield Problem("no-disks", no_disks_text(cluster, vm))
+        elif self.only and self.takes_vm(vm):
+            text = f"Can't move {vm.name} to another node with only some of its files."
+            yield Problem(NEEDS_WHOLE_VM, text, "Move all files of the VM, or keep it on its node.")
+        elif refusals := tuple(part_problems(vm, self.only)):
+            yield from refusals
+            return
+        if cluster.nodes[vm.owner].is_up:
+            yield from lost_folder_problems(cluster, vm)
         yield from self._location_problems(cluster, vm)
+
+    def _has_folders_to_move(self, cluster: Cluster, vm: VirtualMachine) -> bool:
+        """Return whether a VM without disks can move. A move of the whole VM would take disks that weren't read."""
+        are_disks_known = not source_of(cluster, RecordFact.DISK_LIST, vm).is_guess
+        return bool(vm.folders) and not self.takes_vm(vm) and (are_disks_known or bool(self.only))
 
     def _location_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Return the problems with the new location itself."""
@@ -189,7 +267,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             )
         elif refusals := tuple(entered_folder_problems(cluster, self.place(vm), self.folder)):
             yield from refusals
-        elif vm.disks and not self.takes_vm(vm) and self._has_all_files(cluster, vm):
+        elif (vm.disks or vm.folders) and not self.takes_vm(vm) and self.is_in_place(cluster, vm):
             yield self._same_place_problem(cluster, vm)
         elif not self._reaches(cluster, node):
             text = f"{node_name(cluster, node)} can't access {self._target_name(cluster)}."
@@ -197,23 +275,30 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
 
     def _same_place_problem(self, cluster: Cluster, vm: VirtualMachine) -> Problem:
         target = self.target_place(cluster)
+        subject = f"The {'selected ' if self.only else ''}files of {vm.name}"
         if target.drive:
-            text = f"The files of {vm.name} are already on {target.name_in(cluster)}."
+            text = f"{subject} are already on {target.name_in(cluster)}."
             return Problem("same-place", text, "Select another location, or enter another folder.")
-        text = f"The files of {vm.name} are already on {self._target_name(cluster)}."
+        text = f"{subject} are already on {self._target_name(cluster)}."
         return Problem("same-place", text, "Select another location.")
 
-    def _has_all_files(self, cluster: Cluster, vm: VirtualMachine) -> bool:
-        files = (*vm.disks, *all_images_of(cluster, vm))
+    def is_in_place(self, cluster: Cluster, vm: VirtualMachine) -> bool:
+        """Return whether all that is to move is in the new location already."""
+        if self.moves_parts(vm):
+            return not self.moved_disks(cluster, vm) and not self.moved_folders(cluster, vm)
+        if self.is_shared and any(file.use is not FileUse.PARENT_DISK for file in vm.local_files):
+            return False
+        folders = (folder.as_file for folder in vm.folders)
+        return self._has_files(cluster, vm, (*vm.disks, *all_images_of(cluster, vm), *folders))
+
+    def _has_files(self, cluster: Cluster, vm: VirtualMachine, files: Iterable[VirtualDisk]) -> bool:
         if self.folder:
             folder = new_folder(cluster, self.place(vm), vm.name, entered=self.folder)
             return all(file.path.lower().startswith(f"{folder.lower()}\\") for file in files)
-        if self.is_shared and any(file.use is not FileUse.PARENT_DISK for file in vm.local_files):
-            return False
         target = self.target_place(cluster)
         if target.drive:
             return all(target.holds(cluster, file) for file in files)
-        return all((file.volume, file.lun) == (self.volume, self.lun) for file in files)
+        return all(StoragePlace.chosen_for(file) == self.place(vm) for file in files)
 
     def _reaches(self, cluster: Cluster, node: NodeId) -> bool:
         if self.lun is not None and cluster.luns[self.lun].use is LunUse.AVAILABLE:
@@ -226,17 +311,17 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         """Return whether other nodes can access the new location as well."""
         return self.volume is not None or self.lun is not None
 
-    def _space_problems(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
-        vm = cluster.vms[self.vm]
+    def _space_problems(self, cluster: Cluster, vm: VirtualMachine, going: Relocation) -> Iterator[Problem]:
+        """Check the space for `vm`, which only has what moves."""
         copies = [file for _, file in going.files]
-        target = StoragePlace.of(cluster, copies[0])
+        target = StoragePlace.of(cluster, going.first_file)
         needed_bytes = going.size_bytes
-        if target != memory_file_place(cluster, vm):
+        if going.moves_folder(FileUse.CONFIGURATION) and target != memory_file_place(cluster, vm):
             needed_bytes += memory_file_bytes(cluster.profile, vm)
         yield from slow_storage_problems(cluster, replace(vm, disks=(*vm.disks, *copies)))
         if lack := shortage(cluster, target, needed_bytes):
-            text = f"The files of {vm_name(cluster, self.vm)} need {lack.needed}, and {lack.name} has {lack.free}"
-            text += " of free space."
+            text = f"The {'selected ' if self.only else ''}files of {vm.name} need {lack.needed}, and {lack.name} has"
+            text += f" {lack.free} of free space."
             if present_bytes := sum(disk.file_bytes for disk in vm.disks if target.holds(cluster, disk)):
                 text += f" The {format_bytes(present_bytes)} that are already there are copied too."
             refusal = lack.refusal(text, "Free space there, or select another location.")
@@ -244,7 +329,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         else:
             yield from reserve_warnings(cluster, target, needed_bytes)
             yield from unread_space_warnings(cluster, target, needed_bytes, "the files fit")
-        yield from unread_file_size_warnings(cluster, vm, "the move")
+        if copies:
+            yield from unread_file_size_warnings(cluster, vm, "the move")
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
@@ -286,12 +372,20 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             lun = lun_name(cluster, self.lun)
             return comment(f"In Failover Cluster Manager, add {lun} to {vm.role_name} and move its storage there.")
         known = self.volume is None or self.volume in cluster.volumes
+        if known and self.moves_parts(vm):
+            return self._commands_for_parts(cluster, vm)
         path = quoted(self.destination(cluster, vm) if known else "PATH")
         if self.to is None or not self.takes_vm(vm):
             return on_vm(cluster, self.vm, f"Move-VMStorage -DestinationStoragePath {path}", "")
         host = quoted(node_name(cluster, self.to))
         move = f"Move-VM -DestinationHost {host} -IncludeStorage -DestinationStoragePath {path}"
         return steps(comment(_authentication_note(cluster, vm)), on_vm(cluster, self.vm, move, ""))
+
+    def _commands_for_parts(self, cluster: Cluster, vm: VirtualMachine) -> str:
+        going = relocation(cluster, vm, self)
+        if not going.files and not going.folders:
+            return comment(f"{vm.name} has nothing to move there.")
+        return move_commands(cluster, vm, going.folder_by_slot, going.folders or ())
 
 
 class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
@@ -335,21 +429,21 @@ def busy_nodes(cluster: Cluster, source: NodeId, target: NodeId) -> list[NodeId]
     return [node for node in dict.fromkeys((source, target)) if running_on(node) >= limit]
 
 
-def _shared_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+def _shared_disk_problems(cluster: Cluster, vm: VirtualMachine, disks: list[VirtualDisk]) -> Iterator[Problem]:
     """Check for virtual disks that several VMs share, as in guest clusters. These can't be moved."""
-    unshared = next((disk for disk in vm.disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
+    unshared = next((disk for disk in disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
     if unshared is not None:
         text = f"Can't move the storage of {vm.name} because {unshared.name} is a shared disk."
-        yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
+        yield Problem("shared-disk", text, _WITHOUT_THAT_DISK)
         return
-    for disk in vm.disks:
+    for disk in disks:
         if not disk.path or disk.volume is None:
             continue
         for other in vms_by_attached_path(cluster, disk.volume).get(disk.path.lower(), ()):
             if other != vm.id and other in cluster.vms:
                 name = cluster.vms[other].name
                 text = f"Can't move the storage of {vm.name} because {name} shares its disk {disk.name}."
-                yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
+                yield Problem("shared-disk", text, _WITHOUT_THAT_DISK)
                 return
 
 
@@ -376,22 +470,21 @@ def _free_folder(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, loc
     root = new_folder(cluster, request.place(vm), vm.name, beside=vm, entered=request.folder)
     taken = _paths_in_use(cluster, vm, request, local)
     names = [disk.path.rpartition("\\")[2] for disk in (*disk_files(vm), *all_images_of(cluster, vm))]
-
-    def is_taken(path: str) -> bool:
-        return any(f"{path}\\{name}".lower() in taken for name in names)
-
-    return unique_name(lambda number: f"{root}\\{number}", is_taken, first=root)
+    return _folder_for_names(root, names, taken)
 
 
 def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Relocation:
-    """Return each of the VM's files, including those of snapshots and its base images, with its new location."""
+    """Return each file that moves, including those of snapshots and base images, with its new location."""
+    if wish.moves_parts(vm):
+        return _relocation_of_parts(cluster, vm, wish)
     local = wish.local_node(vm)
     root = _free_folder(cluster, vm, wish, local)
     taken = _paths_in_use(cluster, vm, wish, local)
     files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks, *all_images_of(cluster, vm))}
     paths: dict[str, str] = {}
     for disk in files.values():
-        path = _unique_path(root, disk.path.rpartition("\\")[2] or disk.name, taken)
+        name = _file_name(disk)
+        path = f"{_folder_for_names(root, [name], taken)}\\{name}"
         taken.add(path.lower())
         paths[disk.path.lower()] = path
     moved_files = []
@@ -403,6 +496,77 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
     return Relocation(tuple(moved_files), sum(snapshot.memory_bytes for snapshot in vm.snapshots))
 
 
+def _relocation_of_parts(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Relocation:
+    """The files of one disk stay together, in a numbered subfolder if one of their names is taken."""
+    local = wish.local_node(vm)
+    root = _free_folder(cluster, vm, wish, local)
+    taken = _paths_in_use(cluster, vm, wish, local) | {file.path.lower() for file in disk_files(vm)}
+    moved_files = []
+    for disk in wish.moved_disks(cluster, vm):
+        files = files_of_disk(vm, disk)
+        folder = _folder_for_names(root, [_file_name(file) for file in files], taken)
+        paths = {file.path.lower(): f"{folder}\\{_file_name(file)}" for file in files}
+        taken.update(path.lower() for path in paths.values())
+        moved_files += [(file.key, _moved_file(file, paths, wish.place(vm))) for file in files]
+    folders = tuple(
+        VmFolder(folder.use, root, wish.volume, wish.lun, local) for folder in wish.moved_folders(cluster, vm)
+    )
+    going = Relocation(tuple(moved_files), folders=folders)
+    if not going.moves_folder(FileUse.CHECKPOINTS):
+        return going
+    return replace(going, memory_bytes=sum(snapshot.memory_bytes for snapshot in vm.snapshots))
+
+
+def _moved_file(file: VirtualDisk, new_paths: dict[str, str], place: StoragePlace) -> VirtualDisk:
+    path = new_paths[file.path.lower()]
+    parent = new_paths.get(file.parent.lower(), file.parent) if file.parent else ""
+    return replace(file, path=path, parent=parent, volume=place.volume, lun=place.lun, local_node=place.local_node)
+
+
+def _file_name(file: VirtualDisk) -> str:
+    return file.path.rpartition("\\")[2] or file.name
+
+
+def _folder_for_names(root: str, names: list[str], taken: set[str]) -> str:
+    """Return a folder, or a numbered subfolder if a file with one of these names is in it."""
+
+    def is_taken(folder: str) -> bool:
+        return any(f"{folder}\\{name}".lower() in taken for name in names)
+
+    return unique_name(lambda number: f"{root}\\{number}", is_taken, first=root)
+
+
+def after_relocation(vm: VirtualMachine, going: Relocation) -> VirtualMachine:
+    """Return a VM with its files in the new location. They keep what they have grown by since the move began."""
+    new_files = dict(going.files)
+
+    def moved(disk: VirtualDisk) -> VirtualDisk:
+        new = new_files.get(disk.key)
+        if new is None:
+            return disk
+        return replace(
+            disk, path=new.path, parent=new.parent, volume=new.volume, lun=new.lun, local_node=new.local_node
+        )
+
+    snapshots = tuple(replace(snapshot, disks=tuple(map(moved, snapshot.disks))) for snapshot in vm.snapshots)
+    after = replace(
+        vm,
+        disks=tuple(map(moved, vm.disks)),
+        snapshots=snapshots,
+        local_files=local_files_after(vm, going),
+        protection=protection_after(vm, going),
+    )
+    return with_folders(after, _folders_after(vm, going))
+
+
+def _folders_after(vm: VirtualMachine, going: Relocation) -> list[VmFolder]:
+    """Return the folders after a move of some parts. After that of a whole VM, none needs a record."""
+    if going.folders is None:
+        return []
+    moved = {folder.use: folder for folder in going.folders}
+    return [moved.get(folder.use, folder) for folder in folders_of(vm)]
+
+
 def lost_room_problems(cluster: Cluster, vm: VirtualMachine, going: Relocation) -> tuple[Problem, ...]:
     """Check at the end of a storage migration that there is still room for what it hasn't reserved.
 
@@ -410,13 +574,16 @@ def lost_room_problems(cluster: Cluster, vm: VirtualMachine, going: Relocation) 
     """
     if hands_out_space_twice(cluster) or rests_on_stand_in(cluster, vm, Input.VM_MEMORY, Input.DISK_SIZES):
         return ()
-    target = StoragePlace.of(cluster, going.files[0][1])
-    files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks)}.values()
+    target = StoragePlace.of(cluster, going.first_file)
+    moved_keys = {key for key, _ in going.files}
+    files = {disk.key: disk for disk in disk_files(vm) if disk.key in moved_keys}.values()
     # The originals are deleted in the same moment, so those that are already there need no more room.
     needed_bytes = sum(disk.file_bytes for disk in files if not target.holds(cluster, disk))
     needed_bytes += sum(image.file_bytes for image in going.image_copies(vm))
-    if target != memory_file_place(cluster, vm):
-        needed_bytes += going.memory_bytes + memory_file_bytes(cluster.profile, vm)
+    if not target.holds_any(cluster, beside_checkpoint_memory(vm, vm.disks)):
+        needed_bytes += going.memory_bytes
+    if going.moves_folder(FileUse.CONFIGURATION) and target != memory_file_place(cluster, vm):
+        needed_bytes += memory_file_bytes(cluster.profile, vm)
     if target.is_booked:
         needed_bytes -= going.size_bytes
     if not has_less_room(cluster, target, needed_bytes):
@@ -426,8 +593,11 @@ def lost_room_problems(cluster: Cluster, vm: VirtualMachine, going: Relocation) 
 
 
 def local_files_after(vm: VirtualMachine, going: Relocation) -> tuple[LocalFile, ...]:
-    """Return what is on a node's own disk after a move. Folders go with the disks, and unknown parents stay."""
+    """Return what is on a node's own disk after a move. Unknown parents stay."""
     parents = _parents_left_behind(vm, {path for (_, path), _ in going.files})
+    if going.folders is not None:
+        folders = _folders_after(vm, going)
+        return (*(LocalFile(at.use, at.path, at.local_node) for at in folders if at.local_node is not None), *parents)
     _, first = going.files[0]
     if first.local_node is None:
         return parents
@@ -467,10 +637,3 @@ def _paths_in_use(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, lo
     machines = (cluster.vms[other] for other in others if other != vm.id)
     paths = {disk.path.lower() for machine in machines for disk in machine.disks}
     return paths | {path for node, path in cluster.detached_disks if node == local}
-
-
-def _unique_path(root: str, name: str, taken: set[str]) -> str:
-    """Return a file's path in a folder, or in a numbered subfolder if that path is taken."""
-    return unique_name(
-        lambda number: f"{root}\\{number}\\{name}", lambda path: path.lower() in taken, first=f"{root}\\{name}"
-    )

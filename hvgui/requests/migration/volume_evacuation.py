@@ -1,26 +1,40 @@
-"""Proposes storage migrations that free space on a volume, for Health's fixes and for Move VMs off."""
+"""Proposes storage migrations that free space on a volume, for Health's fixes and for Move VMs off.
+
+Only the files on that volume move. The whole VM does if one of them can't move alone.
+"""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import chain
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.storage import Volume, VolumeState
+from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
+from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.measurements.usage_history import past_use_of
 from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.storage_access import has_failed, volume_access
 from hvgui.cluster.rules.storage.thin_volumes import room_bytes
-from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, places_of, vm_space
+from hvgui.cluster.rules.storage.vm_folders import folder_for
+from hvgui.cluster.rules.storage.volume_space import (
+    NEARLY_FULL,
+    WARNING_DAYS,
+    StoragePlace,
+    disks_and_folders,
+    places_of,
+    vm_space,
+)
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.migration.move_outcomes import vms_with_files_on
+from hvgui.requests.migration.moved_parts import VmPart, chosen_part, files_of_disk, parts_of, why_not_alone
 from hvgui.requests.migration.storage_migration import MoveStorage
 
 ROOMY = NEARLY_FULL - 0.02
@@ -44,6 +58,11 @@ def spare_bytes(cluster: Cluster, volume: Volume, max_share: float = ROOMY) -> i
     return room_bytes(cluster, volume) - round(kept_bytes)
 
 
+def is_to_be_emptied(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether Move VMs off empties a volume. Of one that is too full, it only moves as much as is needed."""
+    return spare_bytes(cluster, volume) >= 0
+
+
 def spare_bytes_by_volume(
     cluster: Cluster, besides: VolumeId | None = None, max_share: float = ROOMY
 ) -> dict[VolumeId, int]:
@@ -63,38 +82,65 @@ def _takes_files(cluster: Cluster, volume: Volume) -> bool:
     )
 
 
-def stored_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
-    """Return the space that a VM needs in another place: for all its files, and for a copy of its base images."""
-    return sum(stored_bytes_by_place(cluster, vm).values()) + image_bytes(cluster, vm)
+def stored_bytes(cluster: Cluster, vm: VirtualMachine, only: Sequence[VmPart] = ()) -> int:
+    """Return the space that some parts of a VM need in another place. The whole VM gets a copy of its base images."""
+    own_bytes = sum(stored_bytes_by_place(cluster, chosen_part(vm, only)).values())
+    return own_bytes if only else own_bytes + image_bytes(cluster, vm)
 
 
 def image_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
-    """Return the size of a VM's base images. A move copies them, and frees none of their space."""
+    """Return the size of a VM's base images. A move of the whole VM copies them, and frees none of their space."""
     return sum(image.file_bytes for image in all_images_of(cluster, vm))
 
 
 def stored_bytes_by_place(cluster: Cluster, vm: VirtualMachine) -> dict[StoragePlace, int]:
     """Return the size of a VM's own files in each of its places."""
-    return {place: vm_space(cluster, vm, place).total_bytes for place in places_of(cluster, vm.disks)}
+    places = places_of(cluster, (*disks_and_folders(vm), *vm.checkpoint_disks))
+    return {place: vm_space(cluster, vm, place).total_bytes for place in places}
 
 
 def sizes_on(cluster: Cluster, volume: VolumeId) -> dict[VmId, int]:
-    """Return what each VM takes of a volume, the largest first."""
+    """Return what each VM with files on a volume takes of it, the largest first."""
     place = StoragePlace(volume)
-    sizes = [(vm, vm_space(cluster, cluster.vms[vm], place).total_bytes) for vm in cluster.vms_on_volume(volume)]
+    sizes = [(vm, vm_space(cluster, cluster.vms[vm], place).total_bytes) for vm in vms_with_files_on(cluster, volume)]
     return dict(sorted(sizes, key=lambda entry: -entry[1]))
 
 
-def why_files_stay(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return in a few words why a VM isn't proposed, or an empty string. It's quicker than the request's check."""
+def leaving_parts(cluster: Cluster, vm: VirtualMachine, volume: VolumeId, *, empties: bool) -> tuple[VmPart, ...]:
+    """Return what has to move for a VM to leave a volume. Empty: the whole VM.
+
+    `empties`: the VM is to need the volume no longer. Otherwise, it may go on using a base image there.
+    """
+    disks = [disk for disk in vm.disks if any(file.volume == volume for file in files_of_disk(vm, disk))]
+    slots = [disk.slot for disk in disks]
+    all_parts = parts_of(vm)
+    folders = [part for part in all_parts if isinstance(part, FileUse) and _has_folder_on(vm, part, volume)]
+    parts: tuple[VmPart, ...] = (*folders, *slots)
+    if vm.has_pass_through_disk or any(disk.shared for disk in vm.disks):
+        return parts  # Such a VM never moves as a whole.
+    are_images_here = [image.volume == volume for image in all_images_of(cluster, vm)]
+    is_all_here = len(parts) == len(all_parts) and all(are_images_here)
+    has_removed_disk_here = any(file.volume == volume and file.slot not in slots for file in vm.checkpoint_disks)
+    needs_whole_vm = has_removed_disk_here or any(why_not_alone(vm, disk) for disk in disks)
+    if is_all_here or needs_whole_vm or (empties and any(are_images_here)):
+        return ()
+    return parts
+
+
+def _has_folder_on(vm: VirtualMachine, use: FileUse, volume: VolumeId) -> bool:
+    folder = folder_for(vm, use)
+    return folder is not None and folder.volume == volume
+
+
+def why_files_stay(cluster: Cluster, vm: VirtualMachine, volume: VolumeId) -> str:
+    """Return in a few words why a VM can't leave a volume, or nothing. It's quicker than the request's check."""
     if vm.task is not None:
         return "Busy with a task"
     if vm.state not in (VmState.RUNNING, VmState.OFF):
         return capitalized(vm_state_words(cluster, vm))
-    if vm.has_pass_through_disk:
-        return "Has a pass-through disk"
-    if any(disk.shared for disk in vm.disks):
-        return "Has a shared disk"
+    for disk in (disk for disk in vm.disks if disk.shared or disk.kind is DiskKind.PHYSICAL):
+        if disk.volume == volume or not leaving_parts(cluster, vm, volume, empties=False):
+            return "Has a shared disk" if disk.shared else "Has a pass-through disk"
     if vm.protection.is_fragile:
         return "Its disks may be damaged"
     return ""
@@ -103,32 +149,39 @@ def why_files_stay(cluster: Cluster, vm: VirtualMachine) -> str:
 class MovableVms:
     """The VMs whose files can leave a volume. Health asks for a proposal for each VM there, so they're found once."""
 
-    def __init__(self, cluster: Cluster, volume: VolumeId, max_share: float = ROOMY) -> None:
+    def __init__(self, cluster: Cluster, volume: VolumeId, max_share: float = ROOMY, *, empties: bool = False) -> None:
         self._cluster = cluster
+        self._volume = volume
+        self._empties = empties
         self._spare = spare_bytes_by_volume(cluster, volume, max_share)
         self._sizes = sizes_on(cluster, volume)
-        with_files = (vm for vm in reversed(self._sizes) if self._sizes[vm])
-        self._smallest_first = [vm for vm in with_files if not why_files_stay(cluster, cluster.vms[vm])]
+        with_files = (vm for vm in reversed(self._sizes) if self._sizes[vm] or empties)
+        self._smallest_first = [vm for vm in with_files if not why_files_stay(cluster, cluster.vms[vm], volume)]
 
     def propose(self, lacking_bytes: int, max_moves: int, staying: Collection[VmId] = ()) -> MoveProposal:
-        """Return few and small moves that free `lacking_bytes`, as far as the other volumes have space to spare."""
+        """Return few and small moves that free `lacking_bytes`, as far as the other volumes have space to spare.
+
+        To empty the volume, it goes on with the VMs that take no space there.
+        """
         cluster = self._cluster
         spare = self._spare.copy()
         excluded = set(staying)
         moves: list[MoveStorage] = []
-        while lacking_bytes > 0 and len(moves) < max_moves:
+        while (lacking_bytes > 0 or self._empties) and len(moves) < max_moves:
             row = self._best_row(lacking_bytes, max(spare.values(), default=0), excluded)
             if row is None:
                 break
             vm = cluster.vms[self._smallest_first[row]]
             target = _emptiest_volume(cluster, vm, spare)
-            whole_bytes = stored_bytes(cluster, vm)
-            if target is None or whole_bytes > spare[target] or MoveStorage(vm.id, target).refusals(cluster):
+            only = leaving_parts(cluster, vm, self._volume, empties=self._empties)
+            move = MoveStorage(vm.id, target, only=only)
+            needed_bytes = stored_bytes(cluster, vm, only)
+            if target is None or needed_bytes > spare[target] or move.refusals(cluster):
                 del self._smallest_first[row]  # No further proposal tries it again.
                 continue
-            moves.append(MoveStorage(vm.id, target))
+            moves.append(move)
             excluded.add(vm.id)
-            spare[target] -= whole_bytes
+            spare[target] -= needed_bytes
             lacking_bytes -= self._sizes[vm.id]
         return MoveProposal(moves, max(0, lacking_bytes))
 
@@ -141,36 +194,40 @@ class MovableVms:
         return next((row for row in rows if vms[row] not in excluded), None)
 
 
-def propose_relief(cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int) -> MoveProposal:
+def propose_relief(
+    cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int, *, empties: bool = False
+) -> MoveProposal:
     """Return a proposal that leaves the other volumes less of a margin if only that frees enough."""
-    proposal = MovableVms(cluster, volume).propose(lacking_bytes, max_moves)
+    proposal = MovableVms(cluster, volume, empties=empties).propose(lacking_bytes, max_moves)
     if not proposal.lacking_bytes or len(proposal.moves) == max_moves:
         return proposal
-    tight = MovableVms(cluster, volume, _TIGHT).propose(lacking_bytes, max_moves)
+    tight = MovableVms(cluster, volume, _TIGHT, empties=empties).propose(lacking_bytes, max_moves)
     if tight.lacking_bytes:
         return proposal
     return tight
 
 
-def spread_moves(cluster: Cluster, vms: Iterable[VmId], targets: Iterable[VolumeId]) -> list[MoveStorage]:
-    """Return a move for each VM to the target with the most space to spare. Raises ValueError if one finds no room."""
+def spread_moves(
+    cluster: Cluster, parts: Mapping[VmId, tuple[VmPart, ...]], targets: Iterable[VolumeId]
+) -> list[MoveStorage]:
+    """Return a move of each VM's parts to the roomiest target. Raises ValueError if one finds no room."""
     spare = {volume: spare_bytes(cluster, cluster.volumes[volume]) for volume in targets}
     room = {volume: room_bytes(cluster, cluster.volumes[volume]) for volume in spare}
     moves = []
-    for vm_id in vms:
+    for vm_id, only in parts.items():
         vm = cluster.vms[vm_id]
-        whole_bytes = stored_bytes(cluster, vm)
+        needed_bytes = stored_bytes(cluster, vm, only)
         target = _emptiest_volume(
-            cluster, vm, {volume: spare[volume] for volume in spare if room[volume] >= whole_bytes}
+            cluster, vm, {volume: spare[volume] for volume in spare if room[volume] >= needed_bytes}
         )
         if target is None:
             raise ValueError(
-                f"no target that {cluster.nodes[vm.owner].name} can access has {format_bytes(whole_bytes)} left for "
+                f"no target that {cluster.nodes[vm.owner].name} can access has {format_bytes(needed_bytes)} left for "
                 f"{vm.name}. Select fewer VMs, or add storage"
             )
-        moves.append(MoveStorage(vm_id, target))
-        spare[target] -= whole_bytes
-        room[target] -= whole_bytes
+        moves.append(MoveStorage(vm_id, target, only=only))
+        spare[target] -= needed_bytes
+        room[target] -= needed_bytes
     return moves
 
 

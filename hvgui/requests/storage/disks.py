@@ -46,6 +46,7 @@ from hvgui.requests.core.asked_folders import with_folders_asked
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import VM_STATE, VM_STATE_AND_ROLE, Facts, Needs
 from hvgui.requests.core.powershell import (
+    HAS_FILE,
     REMOVE_FILE,
     comment,
     delete_file,
@@ -55,6 +56,7 @@ from hvgui.requests.core.powershell import (
     is_2012,
     is_on_share,
     merged,
+    on_file,
     on_vm,
     quoted,
     steps,
@@ -67,6 +69,13 @@ from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 from hvgui.requests.storage.add_disk_needs import ADD_DISK_FACTS
 from hvgui.requests.storage.guest_disks import guest_problems
+
+_REMOVE_FORMER_DISK = (
+    f"$file = $args[0]; if (-not ({HAS_FILE})) "
+    "{ $file = $file -replace '\\\\(?=[^\\\\]*$)', '\\Virtual Hard Disks\\' }; "
+    "Remove-Item -LiteralPath $file -ErrorAction Stop"
+)
+"""If a VM was moved or imported as a whole, Hyper-V has put its disks into a subfolder that the lab doesn't show."""
 
 
 class HardwareRequest(FreeVmRequest, frozen=True):
@@ -387,4 +396,6 @@ class DeleteDetachedDisk(JoinedRequest, frozen=True, tag="delete-disk-file"):
             path = detached.disk.path
             if detached.disk.lun in cluster.luns:
                 node = cluster.luns[detached.disk.lun].owner
+            if detached.last_vm and "\\virtual hard disks\\" not in path.lower():
+                return with_folders_asked(cluster, on_file(cluster, node, _REMOVE_FORMER_DISK, path))
         return with_folders_asked(cluster, delete_file(cluster, node, path))

@@ -14,19 +14,22 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.storage import Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.effects import Effect, stopping
+from hvgui.cluster.rules.legacy_engine_rules import saves_any_vm
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage.base_images import vms_needing_lun, vms_needing_volume, vms_with_image_in
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, redirection_networks
 from hvgui.cluster.rules.versions import is_in_upgrade
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import GIB, TIB, format_bytes, one_line
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.disk_plan import available_problems, with_frozen_files
 from hvgui.requests.checks.host_rules import coordinator_problems
 from hvgui.requests.checks.image_checks import unread_image_warnings, vms_with_unread_images
+from hvgui.requests.checks.lost_folders import removed_folder_problems
 from hvgui.requests.checks.pool_checks import san_only_problems
 from hvgui.requests.checks.read_faults import retry_warning
-from hvgui.requests.checks.storage_checks import loss_warnings, save_room_warnings
+from hvgui.requests.checks.storage_checks import joint_save_problems, loss_warnings, save_problems, save_room_warnings
 from hvgui.requests.core.asked_folders import with_folders_asked
 from hvgui.requests.core.needs import NODE_STATE, Facts, Needs
 from hvgui.requests.core.powershell import (
@@ -42,7 +45,7 @@ from hvgui.requests.core.powershell import (
     stop_if,
     wherever_it_is,
 )
-from hvgui.requests.core.problems import Problem, lun_name, san_name, vm_names, volume_name, warning
+from hvgui.requests.core.problems import Problem, blockers, lun_name, san_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import node_name
 from hvgui.requests.storage.sans import LunRequest
 
@@ -195,8 +198,8 @@ class RemoveSharedVolume(VolumeRequest, frozen=True, tag="remove-csv"):
         return f"Remove {name} from Cluster Shared Volumes"
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
-        # Any VM may have a disk there.
-        facts: Facts = dict.fromkeys((Topic.VMS, Topic.VM_DISKS), ("in-use",))
+        # Any VM may have a file there.
+        facts: Facts = dict.fromkeys((Topic.VMS, Topic.VM_DISKS, Topic.VM_FOLDERS), ("in-use",))
         yield Needs(facts, tuple(cluster.vms.values()), members(cluster))
 
     def statements(self, cluster: Cluster) -> str:
@@ -207,10 +210,11 @@ class RemoveSharedVolume(VolumeRequest, frozen=True, tag="remove-csv"):
 
     def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
         users = cluster.vms_on_volume(volume.id) or with_frozen_files(cluster, volume=volume.id)
-        if not users:
-            return _image_problems(cluster, volume)
-        text = f"Can't remove {volume.name} because it contains disks of {vm_names(cluster, users)}."
-        return (Problem("in-use", text, "Remove these disks from their virtual machines first."),)
+        problems = (*removed_folder_problems(cluster, volume), *_image_problems(cluster, volume))
+        if users:
+            text = f"Can't remove {volume.name} because it contains disks of {vm_names(cluster, users)}."
+            problems = (Problem("in-use", text, "Remove these disks from their virtual machines first."), *problems)
+        return blockers(problems) or problems
 
 
 def _image_problems(cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
@@ -273,7 +277,7 @@ def _group_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
     """Check that the LUN can move by itself: it has no disks of VMs, and isn't being moved already."""
     users = vms_needing_lun(cluster, lun.id)
     if users:
-        text = f"Can't move {lun.name} separately because it contains disks of {vm_names(cluster, users)}."
+        text = f"Can't move {lun.name} separately because it contains files of {vm_names(cluster, users)}."
         return (
             Problem(
                 "in-use",
@@ -441,7 +445,7 @@ class LeaveRequest(VolumeRequest, frozen=True):
         busy = [vm for vm in vms_needing_volume(cluster, volume.id) if cluster.vms[vm].task is not None]
         if busy:
             text = (
-                f"Can't do this while operations on {vm_names(cluster, busy)} are in progress, because their disks "
+                f"Can't do this while operations on {vm_names(cluster, busy)} are in progress, because their files "
                 f"are on {volume.name}."
             )
             return (Problem("vms-busy", text, "Wait until they have finished, or cancel them."),)
@@ -450,6 +454,8 @@ class LeaveRequest(VolumeRequest, frozen=True):
             text = f"Can't save {vm_names(cluster, stuck)} in the current state."
             return (Problem("vms-stuck", text, "Turn off the virtual machine, or restore its storage first."),)
         users = users_of(cluster, volume.id)
+        if refusals := _unsavable_problems(cluster, users):
+            return refusals
         others = sorted(set(vms_with_unread_images(cluster)).difference(users))
         running = [vm for vm in others if cluster.vms[vm].state.holds_memory]
         unread = unread_image_warnings(cluster, volume.name, running)
@@ -462,8 +468,9 @@ class LeaveRequest(VolumeRequest, frozen=True):
         return stopping([cluster.vms[vm] for vm in users_of(cluster, self.volume)])
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
-        # Any VM may have a disk there.
-        facts: Facts = dict.fromkeys((Topic.VMS, Topic.VM_DISKS, Topic.VM_STATES), ("vms-saved",))
+        # Any VM may have a file there.
+        topics = (Topic.VMS, Topic.VM_DISKS, Topic.VM_FOLDERS, Topic.VM_STATES)
+        facts: Facts = dict.fromkeys(topics, ("vms-saved",))
         yield Needs(facts, tuple(cluster.vms.values()), members(cluster))
         stored = [cluster.vms[vm] for vm in vms_needing_volume(cluster, self.volume)]
         yield Needs({Topic.VM_CONDITIONS: ("vms-stuck",)}, stored)
@@ -476,14 +483,29 @@ class LeaveRequest(VolumeRequest, frozen=True):
         nodes = "Get-ClusterNode | Where-Object { $_.State -ne 'Down' }"
         busy = "ForEach-Object { Get-VM -ComputerName $_.Name } | Where-Object { $_.State -notin 'Off', 'Saved' }"
         folder = quoted(f"{volume.path}\\")
-        on_it = f"Where-Object {{ ([string] $_.Path).StartsWith({folder}, 'OrdinalIgnoreCase') }}"
-        in_use = f"{nodes} | {busy} | Get-VMHardDiskDrive | {on_it}"
+        paths = "ForEach-Object { $_.ConfigurationLocation; $_ | Get-VMHardDiskDrive | ForEach-Object { $_.Path } }"
+        on_it = f"Where-Object {{ \"$_\\\".StartsWith({folder}, 'OrdinalIgnoreCase') }}"
+        in_use = f"{nodes} | {busy} | {paths} | {on_it}"
         commands = steps(
             *(_save_command(cluster, vm) for vm in users_of(cluster, volume.id)),
             stop_if(in_use, f"A VM on {volume.name} is still running. Save it first.") if is_2012(cluster) else "",
             super().statements(cluster),
         )
         return with_folders_asked(cluster, commands)
+
+
+def _unsavable_problems(cluster: Cluster, users: tuple[VmId, ...]) -> tuple[Problem, ...]:
+    """Refuse to go on if Save itself is refused for a VM, or if the memory of all of them doesn't fit."""
+    if saves_any_vm(cluster):
+        return ()
+    checked = {vm: blockers(save_problems(cluster, cluster.vms[vm])) for vm in users}
+    refusals = {vm: problems for vm, problems in checked.items() if problems}
+    if not refusals:
+        together = joint_save_problems(cluster, [cluster.vms[vm] for vm in users])
+        return tuple(replace(lack, remedy="Shut some of them down first, or free some space.") for lack in together)
+    first, *_ = next(iter(refusals.values()))
+    text = f"{vm_names(cluster, list(refusals))} would have to be saved. {first.message}"
+    return (replace(first, message=text, remedy=f"Shut {plural(len(refusals), 'it', 'them')} down first."),)
 
 
 def _save_command(cluster: Cluster, vm: VmId) -> str:

@@ -12,7 +12,8 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, file_bytes_at_boot
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.peak_loads import SanFinder
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, places_of
+from hvgui.cluster.rules.storage.vm_folders import folders_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, disks_and_folders, memory_file_place, places_of
 from hvgui.cluster.values.ids import SanId
 
 _Change = tuple[VirtualMachine | None, VirtualMachine]
@@ -45,7 +46,7 @@ def _processor_claim(vm: VirtualMachine) -> object:
 
 
 def _failover_claim(vm: VirtualMachine) -> object:
-    binding_places = {StoragePlace.chosen_for(disk) for disk in vm.disks if disk.volume is None}
+    binding_places = {StoragePlace.chosen_for(disk) for disk in disks_and_folders(vm) if disk.volume is None}
     return vm.owner, vm.memory.settings, vm.vcpus, vm.highly_available, binding_places
 
 
@@ -68,9 +69,16 @@ def _list_places(cluster: Cluster, changes: Sequence[_Change]) -> Iterator[Stora
     """Yield where files are added or enlarged, and where a guest begins to write."""
     for old, new in changes:
         if old is None or (new.assigned_bytes and not old.assigned_bytes):
-            yield from places_of(cluster, new.disks)
+            yield from places_of(cluster, disks_and_folders(new))
             continue
         known = set(map(_space_claim, old.disks))
         yield from places_of(cluster, (disk for disk in new.disks if _space_claim(disk) not in known))
+        if new.folders != old.folders:
+            yield from _places_of_moved_folders(cluster, old, new)
         if new.assigned_bytes and file_bytes_at_boot(cluster.profile, new) > file_bytes_at_boot(cluster.profile, old):
             yield memory_file_place(cluster, new)
+
+
+def _places_of_moved_folders(cluster: Cluster, old: VirtualMachine, new: VirtualMachine) -> list[StoragePlace]:
+    moved = (folder for folder in folders_of(new) if folder not in folders_of(old) and not folder.is_removed)
+    return places_of(cluster, (folder.as_file for folder in moved))

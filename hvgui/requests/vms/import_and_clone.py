@@ -455,7 +455,8 @@ def _merged(chain: list[VirtualDisk]) -> VirtualDisk:
         if merged_path.lower().endswith((".avhd", ".avhdx")):
             merged_path = parent.path  # Hyper-V merges the file of a checkpoint into the one below it.
     size = sum(file.file_bytes for file in chain)
-    return replace(disk, kind=DiskKind.DYNAMIC, path=merged_path, file_bytes=min(size, disk.size_bytes))
+    file_bytes = min(size, disk.size_bytes)
+    return replace(disk, kind=DiskKind.DYNAMIC, path=merged_path, file_bytes=file_bytes, has_changed_parent=False)
 
 
 def _place_of_copy(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, request: CloneVm) -> StoragePlace:

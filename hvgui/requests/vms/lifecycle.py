@@ -15,7 +15,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.tasks import Phase, TaskKind
-from hvgui.cluster.records.vm_settings import IntegrationService
+from hvgui.cluster.records.vm_settings import FileUse, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.effects import (
     Effect,
@@ -33,7 +33,8 @@ from hvgui.requests.checks.automatic_checkpoints import (
     lost_checkpoint_warnings,
     stop_merge_warnings,
 )
-from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
+from hvgui.requests.checks.host_rules import shrinking_problems
+from hvgui.requests.checks.lost_folders import lost_folder_problems, used_folder_problems
 from hvgui.requests.checks.memory_files import start_room_problems
 from hvgui.requests.checks.needed_files import written_parent_warnings
 from hvgui.requests.checks.numa_checks import numa_problems
@@ -45,7 +46,7 @@ from hvgui.requests.checks.start_checks import is_started_for_others, start_prob
 from hvgui.requests.checks.storage_checks import (
     full_storage,
     remedy_for_lack_of_room,
-    save_room_problems,
+    save_problems,
     slow_storage_problems,
     without_room,
 )
@@ -316,9 +317,8 @@ class SaveVm(VmRequest, frozen=True, tag="save"):
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         """Check that the VM uses no device of its node, which couldn't be saved with it, and that there is room."""
-        storage = (*save_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
-        equipment = (*device_problems(cluster, vm), *resume_warnings(cluster, (vm,)))
-        return (*super().further_problems(cluster, vm), *equipment, *storage)
+        warnings = (*resume_warnings(cluster, (vm,)), *slow_storage_problems(cluster, vm))
+        return (*super().further_problems(cluster, vm), *save_problems(cluster, vm), *warnings)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return (*super().effects(cluster), *saving(cluster, cluster.vms[self.vm]))
@@ -376,7 +376,8 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
         """Warn of lost data, and check the memory and space of a start: Dynamic Memory may have given them away."""
         text = f"{vm.name} will lose data that its guest hasn't written to disk."
         lost = warning("data-loss", text, cause=UNSAVED_WORK)
-        space = (*start_room_problems(cluster, vm), *unread_memory_file_warnings(cluster, vm))
+        space = lost_folder_problems(cluster, vm) or start_room_problems(cluster, vm)
+        space += tuple(unread_memory_file_warnings(cluster, vm))
         return (*super().further_problems(cluster, vm), lost, *self._memory_problems(cluster, vm), *space)
 
     def _memory_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -388,7 +389,8 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
         needed_text, free_text = format_compared_bytes(more_bytes, free)
         text = f"{vm.name} needs another {needed_text} to start, and {name} has {free_text} available"
         if cluster.profile.features.smart_paging:
-            return (warning("smart-paging", f"{text}. Smart Paging uses the disk for the rest."),)
+            paging = warning("smart-paging", f"{text}. Smart Paging uses the disk for the rest.")
+            return used_folder_problems(cluster, vm, FileUse.SMART_PAGING) or (paging,)
         refusal = Problem("memory", f"{text}.", "Move or shut down another virtual machine on this node first.")
         return (with_assumed_memory(cluster, vm, vm.owner, more_bytes - cluster.free_bytes_on(vm.owner), refusal),)
 

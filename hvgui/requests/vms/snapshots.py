@@ -25,8 +25,14 @@ from hvgui.cluster.records.snapshots import (
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
-from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
+from hvgui.cluster.records.vm_settings import CheckpointType, FileUse, IntegrationService
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    VmState,
+    beside_checkpoint_memory,
+    memory_file_bytes,
+    recorded_folder,
+)
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.effects import (
     Effect,
@@ -39,7 +45,14 @@ from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.storage.base_images import images_below
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_nearly_full, known_room, place_size, places_of
+from hvgui.cluster.rules.storage.volume_space import (
+    StoragePlace,
+    is_nearly_full,
+    known_room,
+    memory_file_place,
+    place_size,
+    places_of,
+)
 from hvgui.cluster.rules.vms.automatic_checkpoints import has_made_up_name
 from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.rules.vms.disk_identity import disks_missing_from, first_file_of
@@ -57,6 +70,7 @@ from hvgui.requests.checks.automatic_checkpoints import (
     save_before_apply_warnings,
 )
 from hvgui.requests.checks.host_rules import gpu_problems, restarts_to_move
+from hvgui.requests.checks.lost_folders import lost_folder_problems, used_folder_problems
 from hvgui.requests.checks.merging import (  # noqa: F401  released names of this module
     Merging,
     merging_of,
@@ -316,6 +330,8 @@ def _access_problems(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualD
     if unreachable:
         text = f"{node.name} can't access {', '.join(dict.fromkeys(unreachable[:3]))} of {vm.name}."
         yield Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine.")
+    else:
+        yield from lost_folder_problems(cluster, vm) or used_folder_problems(cluster, vm, FileUse.CHECKPOINTS)
 
 
 def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
@@ -330,8 +346,9 @@ def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
 
 
 def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator[Problem]:
-    """Check that the saved memory fits beside the VM's first disk, and warn if little space is left then."""
-    for place in places_of(cluster, vm.disks[:1]):
+    """Check that the saved memory fits in the VM's checkpoint folder, and warn if little space is left then."""
+    beside_memory = beside_checkpoint_memory(vm, vm.disks)
+    for place in places_of(cluster, beside_memory):
         size = place_size(cluster, place)
         if lack := shortage(cluster, place, needed):
             text = f"{lack.name} has {lack.free} of free space, and the memory of {vm.name} needs {lack.needed}."
@@ -345,8 +362,8 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
             )
             yield space_warning(place, text, "Free some space.", cause=CAN_FILL)
     # Even an empty differencing disk is a write, at which a script stops.
-    for place in places_of(cluster, vm.disks):
-        memory_bytes = needed if place.holds(cluster, vm.disks[0]) else 0
+    for place in places_of(cluster, (*beside_memory, *vm.disks)):
+        memory_bytes = needed if place.holds_any(cluster, beside_memory) else 0
         yield from reserve_warnings(cluster, place, max(MIB, memory_bytes))
 
 
@@ -361,10 +378,13 @@ def restore_room_problems(
         return
     if source_of(cluster, Input.VM_MEMORY, vm).is_stand_in or source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess:
         return
-    place = StoragePlace.of(cluster, snapshot.disks[0])
+    configuration = recorded_folder(vm, FileUse.CONFIGURATION)
+    place = StoragePlace.of(cluster, snapshot.disks[0] if configuration is None else configuration.as_file)
     needed_bytes = snapshot.memory_bytes
-    if place.holds_any(cluster, vm.disks[:1]):
-        needed_bytes += (new_checkpoint_bytes or 0) - memory_file_bytes(cluster.profile, vm)
+    if place.holds_any(cluster, beside_checkpoint_memory(vm, vm.disks)):
+        needed_bytes += new_checkpoint_bytes or 0
+    if place == memory_file_place(cluster, vm):
+        needed_bytes -= memory_file_bytes(cluster.profile, vm)
     if new_checkpoint_bytes is None:
         discarded = (disk for disk in vm.disks if disk not in added_since(vm))
         needed_bytes -= sum(disk.file_bytes for disk in discarded if place.holds(cluster, disk))
@@ -374,8 +394,11 @@ def restore_room_problems(
 
 
 def _new_checkpoint_bytes(cluster: Cluster, vm: VirtualMachine) -> Counter[StoragePlace]:
-    """Return what a checkpoint writes at once: its memory, beside the VM's first disk."""
-    return Counter({StoragePlace.of(cluster, disk): memory_to_keep(vm, cluster) for disk in vm.disks[:1]})
+    """Return what a checkpoint writes at once: its memory, in the checkpoint folder. The first disk leads."""
+    sizes = Counter(dict.fromkeys(places_of(cluster, vm.disks[:1]), 0))
+    for place in places_of(cluster, beside_checkpoint_memory(vm, vm.disks)):
+        sizes[place] += memory_to_keep(vm, cluster)
+    return sizes
 
 
 def max_checkpoint_bytes(cluster: Cluster, vm: VirtualMachine) -> Counter[StoragePlace]:

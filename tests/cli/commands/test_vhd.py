@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+from itertools import pairwise
 from pathlib import Path
+from subprocess import list2cmdline
 
 import pytest
 
@@ -173,3 +175,24 @@ def test_renamed_or_damaged_parent_is_protected_too(tmp_path: Path) -> None:
     damaged = tmp_path / "other.vhd"
     damaged.write_bytes(damaged.read_bytes()[:-512])
     assert run("create", damaged, "--size", "8 MB", "--force") == 2
+
+
+@pytest.mark.parametrize("ending", [".vhd", ".vhdx"])
+def test_middle_disk_is_only_merged_if_the_user_insists_and_the_named_command_repairs_the_chain(
+    ending: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    chain = [tmp_path / f"{name}{ending}" for name in ("base", "patched", "vm", "top")]
+    assert run("create", chain[0], "--size", "16MiB") == 0
+    for parent, child in pairwise(chain):
+        assert run("create", child, "--type", "differencing", "--parent", parent) == 0
+    base, patched, vm, top = chain
+    assert run("merge", patched) == 2
+    said = capsys.readouterr().err
+    assert f"would break the chain of {vm.name} and {top.name}" in said
+    assert list2cmdline(["hvgui", "vhd", "reconnect", str(vm.resolve()), "--parent", str(base.resolve())]) in said
+    assert run("check", top) == 0
+    assert run("merge", patched, "--break-children") == 0
+    assert "hvgui vhd reconnect" in capsys.readouterr().err
+    assert run("reconnect", vm, "--parent", base) == 0
+    patched.unlink()
+    assert run("check", top) == 0

@@ -25,12 +25,13 @@ from tests.harness.engine.engine_world import NODE2, VM
 from tests.harness.engine.space_counts import bytes_of_files, used_and_size_bytes
 
 WITH_STORAGE = "live migration with storage"
-JOBS = (*BEGUN, WITH_STORAGE)
+ONE_DISK = "storage migration of one disk"
+JOBS = (*BEGUN, WITH_STORAGE, ONE_DISK)
 RESERVE_MEMORY = {
     *("live migration", "quick migration", "quick migration of a group", "move", "move of a group"),
     *("failover", WITH_STORAGE),
 }
-RESERVE_SPACE = {"add disks", "storage migration", WITH_STORAGE}
+RESERVE_SPACE = {"add disks", "storage migration", WITH_STORAGE, ONE_DISK}
 WRITE_FILES = {*RESERVE_SPACE, "expand a disk", "clone", "new VM"}
 """A new VM has its files at once. An expansion reserves nothing, and fails at its end if the space is gone."""
 _DECIDE = "Decide whether the job reserves that, and list it at the top of tests/engine/laws/test_reservations.py."
@@ -47,10 +48,13 @@ def _with_booked_files(record: ClusterRecord) -> ClusterRecord:
 
 
 def _begun(job: str) -> World:
-    if job != WITH_STORAGE:
+    if job in BEGUN:
         return start_procedure(job, _with_booked_files).world
     lab = start_procedure("coordinator", _with_booked_files)
     lab.until_quiet()
+    if job == ONE_DISK:
+        lab.ask(MoveStorage(VM, volume=VolumeId(1), only=(lab.vm.disks[0].slot,)))
+        return lab.world
     lab.world.cluster.put(replace(lab.vm, highly_available=False))
     lab.ask(MoveStorage(VM, volume=VolumeId(1), to=NODE2))
     return lab.world

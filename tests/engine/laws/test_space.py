@@ -7,13 +7,16 @@ Dynamic disks may be overcommitted: only what their files take counts. Cases tha
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.storage.vm_folders import folders_of
 from tests.harness.engine.crowded_runs import EACH_RUN, crowded_run
-from tests.harness.engine.space_counts import bytes_of_files, used_and_size_bytes
+from tests.harness.engine.space_counts import bytes_of_files, place_of, used_and_size_bytes
 
 pytestmark = EACH_RUN
 
@@ -32,6 +35,20 @@ def test_without_jobs_only_files_take_space(seed: int) -> None:
         file_bytes = bytes_of_files(world.cluster)
         for place, (used_bytes, _) in used_and_size_bytes(world.cluster).items():
             assert used_bytes == file_bytes[place], (place, after)
+
+
+def test_folders_only_move_with_a_storage_migration(seed: int) -> None:
+    for (earlier, _), (later, after) in pairwise(crowded_run(seed).moments):
+        for vm in earlier.cluster.vms.values():
+            task = earlier.cluster.task_of(vm)
+            # The live migration that ends a move to another node takes the files over.
+            is_moving = task is not None and task.kind in (TaskKind.STORAGE_MIGRATION, TaskKind.LIVE_MIGRATION)
+            if vm.id in later.cluster.vms and not is_moving and not after.startswith("MoveStorage"):
+                assert _folder_places(later.cluster.vms[vm.id]) == _folder_places(vm), (vm.name, after)
+
+
+def _folder_places(vm: VirtualMachine) -> list[object]:
+    return [place_of(folder.as_file) for folder in folders_of(vm)]
 
 
 def test_images_take_their_space_once(seed: int) -> None:

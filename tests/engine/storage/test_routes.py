@@ -187,8 +187,8 @@ def replayed_seconds(seed):
     hardware = random_hardware(seed)
     random = Random(seed)
     seconds = []
-    # Base images came later.
-    for kind in (kind for kind in JOBS if not kind.endswith("-on-image")):
+    # Base images and moves of single files came later.
+    for kind in (kind for kind in JOBS if not kind.endswith(("-on-image", "-one-disk", "-apart"))):
         for job in random_jobs(hardware, [kind], random):
             lab = lab_of(hardware)
             lab.world.cluster.replayed_generation = 11

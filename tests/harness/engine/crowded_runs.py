@@ -20,6 +20,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, NodeDrive, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
+    FOLDER_USES,
     FileUse,
     GuestMemory,
     Load,
@@ -208,8 +209,10 @@ def _on_files(dice: Random, cluster: Cluster, vm: VirtualMachine, node: NodeId) 
         AddDisks(vm.id, (NewDisk(DiskKind.FIXED, name, size_bytes, volume, lun),)),
         AddDisks(vm.id, (NewDisk(DiskKind.FIXED, name, size_bytes, local_node=vm.owner, folder=DRIVE),)),
         ExpandDisk(vm.id, disk.slot, disk.size_bytes + size_bytes),
-        # The memory file lies beside the first disk, and would jump to another place without it.
-        *(RemoveDisk(vm.id, other.slot, delete_file=starts) for other in vm.disks[1:2]),
+        *(RemoveDisk(vm.id, disk.slot, delete_file=starts) for _ in vm.disks[1:2]),
+        MoveStorage(vm.id, volume, lun, only=(disk.slot,)),
+        MoveStorage(vm.id, volume, lun, only=(dice.choice(FOLDER_USES),)),
+        MoveStorage(vm.id, to=vm.owner, folder=f"{DRIVE}{name}", only=(FileUse.CONFIGURATION, disk.slot)),
         MoveStorage(vm.id, volume, lun),
         MoveStorage(vm.id, volume, lun),
         MoveStorage(vm.id, to=node, folder=f"{DRIVE}{name}"),

@@ -6,6 +6,7 @@ from collections import Counter
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
+from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import memory_file_bytes
 
 Place = tuple[str, int | None]
@@ -25,12 +26,14 @@ def bytes_of_files(cluster: Cluster) -> Counter[Place]:
     disks = [detached.disk for detached in cluster.detached_disks.values()]
     for vm in cluster.vms.values():
         disks += vm.disks
-        if vm.disks:
-            sizes[place_of(vm.disks[0])] += memory_file_bytes(cluster.profile, vm)
+        folders = {folder.use: place_of(folder.as_file) for folder in vm.folders}
+        if vm.disks or FileUse.CONFIGURATION in folders:
+            place = folders.get(FileUse.CONFIGURATION) or place_of(vm.disks[0])
+            sizes[place] += memory_file_bytes(cluster.profile, vm)
         for checkpoint in vm.snapshots:
             disks += checkpoint.disks
             if checkpoint.disks:
-                sizes[place_of(checkpoint.disks[0])] += checkpoint.memory_bytes
+                sizes[folders.get(FileUse.CHECKPOINTS) or place_of(checkpoint.disks[0])] += checkpoint.memory_bytes
     for disk in {(place_of(disk), disk.path): disk for disk in disks}.values():
         sizes[place_of(disk)] += disk.file_bytes
     return sizes

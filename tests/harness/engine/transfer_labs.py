@@ -281,6 +281,26 @@ def _move_storage(hardware: Hardware, guest: Guest, random: Random) -> Job:
     return Job(guest.name, begin, (load,), ((guest.node, guest.home), (guest.node, home)))
 
 
+def _move_one_disk(hardware: Hardware, guest: Guest, random: Random) -> Job:
+    """The VM's image has half of its data, and stays."""
+    home = random.choice([home for home in VOLUMES if home != guest.home])
+    load = hardware.access(guest.node, guest.home, DISK_BYTES / 2, reads=True)
+    load += hardware.access(guest.node, home, DISK_BYTES / 2)
+
+    def begin(lab: Lab) -> Any:
+        return lab.ask("move-storage", vm=guest.name, volume=VOLUMES[home], only=[lab.vms[guest.name].disks[0].name])
+
+    places = ((guest.node, guest.home), (guest.node, home))
+    return Job(guest.name, begin, (load,), places, _putting_on_image(guest, home))
+
+
+def _save_apart(hardware: Hardware, guest: Guest, random: Random) -> Job:
+    home = random.choice([home for home in VOLUMES if home != guest.home])
+    prepare = _asking("move-storage", vm=guest.name, volume=VOLUMES[home], only=["configuration"])
+    load = hardware.access(guest.node, home, MEMORY_BYTES)
+    return Job(guest.name, _asking("save", vm=guest.name), (load,), ((guest.node, home),), prepare, 2.0)
+
+
 def _move_to_other_node(hardware: Hardware, guest: Guest, random: Random) -> Job:
     home = _other_home(guest, random)
     node = random.choice([node for node in NODES if node != guest.node])
@@ -388,6 +408,8 @@ JOBS: dict[str, Callable[[Hardware, Guest, Random], Job]] = {
     "merge": _merge,
     "clone-on-image": _clone_on_image,
     "move-on-image": _move_on_image,
+    "move-one-disk": _move_one_disk,
+    "save-apart": _save_apart,
 }
 
 
@@ -396,7 +418,7 @@ def is_possible(kind: str, hardware: Hardware, guest: Guest) -> bool:
         return guest.home != "local"
     if kind == "move-to-other-node":
         return guest.home == "local" and hardware.release >= "2012"
-    return kind not in ("move-storage", "move-on-image") or hardware.release >= "2012"
+    return kind not in ("move-storage", "move-on-image", "move-one-disk", "save-apart") or hardware.release >= "2012"
 
 
 def random_jobs(hardware: Hardware, kinds: list[str], random: Random) -> list[Job]:

@@ -220,7 +220,8 @@ function New-VmView($Vm) {
             else { $Vm.memory.Startup }
         )
         IsClustered = [bool] $Vm.role
-        SnapshotFileLocation = $Vm.ConfigurationLocation
+        SnapshotFileLocation = $(if ($Vm.SnapshotFileLocation) { $Vm.SnapshotFileLocation } else { $Vm.ConfigurationLocation })
+        SmartPagingFilePath = $(if ($Vm.SmartPagingFilePath) { $Vm.SmartPagingFilePath } else { $Vm.ConfigurationLocation })
         Uptime = [timespan]::FromSeconds($Real.seconds - $Vm.started)
         ParentSnapshotId = Get-RealId $Vm $base
         ParentSnapshotName = $Vm.checkpoints.Where({ $_.Id -eq $base })[0].Name
@@ -325,13 +326,42 @@ function Get-FileUsers([string] $Path, [string] $On) {
 function Move-Disk($Vm, $Drive, [string] $Path, [string] $To) {
     (Get-Store $Drive.file $Vm.ComputerName).Remove($Drive.file)
     Add-File $Path $To
+    foreach ($held in $Vm.checkpoints.ForEach({ $_.hardware }).Where({ $_.files })) {
+        $held.files = @($held.files.ForEach({ if ($_ -eq $Drive.file) { $Path } else { $_ } }))
+    }
     $Real.sizes[$Path], $Drive.file = $Real.sizes[$Drive.file], $Path
+}
+
+function Move-ListedFiles($Vm, $Vhds) {
+    if (-not $Vhds) { throw 'The list of disks is empty.' }
+    $targets = @{}
+    foreach ($one in $Vhds) {
+        if (($one.SourceFilePath -replace '.*\\') -ne ($one.DestinationFilePath -replace '.*\\')) { throw "The name of a file can't change." }
+        if ($targets.ContainsKey($one.SourceFilePath)) { throw "$($one.SourceFilePath) is listed twice." }
+        $targets[$one.SourceFilePath] = $one.DestinationFilePath
+    }
+    foreach ($view in @(Get-DiskViews $Vm)) {
+        $chain = @($view.Path, $view.of.file | Select-Object -Unique)
+        $listed = $chain.Where({ $targets.ContainsKey($_) })
+        if (-not $listed) { continue }
+        if ($listed.Count -lt $chain.Count) { $Real.harm += "Only a part of the files of $($view.of.file) was moved." }
+        else { Move-Disk $Vm $view.of $targets[$view.of.file] $Vm.ComputerName }
+        foreach ($file in $listed) { $targets.Remove($file) }
+    }
+    foreach ($file in $targets.Keys) { throw "$($Vm.Name) has no disk $file." }
 }
 
 function Move-Files($Vm, [string] $Folder, [string] $To) {
     Test-Merging $Vm 'moved'
     foreach ($drive in $Vm.drives) { Move-Disk $Vm $drive "$Folder\Virtual Hard Disks\$($drive.file -replace '.*\\')" $To }
-    $Vm.ConfigurationLocation = $Folder
+    $Vm.ConfigurationLocation, $Vm.SnapshotFileLocation, $Vm.SmartPagingFilePath = $Folder, $null, $null
+}
+
+function Get-HeldDrives($Checkpoint) {
+    $held = $Checkpoint.hardware
+    for ($row = 0; $row -lt @($held.files).Count -and $held.files; $row++) {
+        @{ Path = @($held.files)[$row] } + $(if (@($held.slots)[$row]) { Split-Slot @($held.slots)[$row] } else { @{} })
+    }
 }
 
 function Get-Held($Vm) {
@@ -911,13 +941,18 @@ $Commands = @{
     # ----- Their storage and checkpoints
     'Move-VMStorage' = {
         if ($b.DestinationStoragePath) { return Move-Files $vm $b.DestinationStoragePath $vm.ComputerName }
-        foreach ($one in $b.Vhds) { Move-Disk $vm $vm.drives.Where({ $_.file -eq $one.SourceFilePath })[0] $one.DestinationFilePath $vm.ComputerName }
+        if ($b.ContainsKey('Vhds')) { Move-ListedFiles $vm $b.Vhds }
+        # A folder that isn't named stays where it is.
+        $view = New-VmView $vm
+        $vm.SnapshotFileLocation = if ($b.SnapshotFilePath) { $b.SnapshotFilePath } else { $view.SnapshotFileLocation }
+        $vm.SmartPagingFilePath = if ($b.SmartPagingFilePath) { $b.SmartPagingFilePath } else { $view.SmartPagingFilePath }
+        if ($b.VirtualMachinePath) { $vm.ConfigurationLocation = $b.VirtualMachinePath }
     }
     'Move-VM' = { Move-Files $vm $b.DestinationStoragePath $b.DestinationHost; $vm.ComputerName = $b.DestinationHost }
     'Get-VMSnapshot' = {
         $of = if ($vm) { $vm } else { Get-Machine $b.ParentOf }
         if (-not $vm -and -not $of.basedOn) { throw "$($of.Name) has no parent checkpoint." }
-        foreach ($one in $of.checkpoints.Where({ $vm -or $_.Id -eq $of.basedOn })) { New-View ([VMSnapshot]) $one @{ vm = $of; Id = Get-RealId $of $one.Id; VMId = $of.Id; CreationTime = $one.Id; ParentSnapshotId = Get-RealId $of $one.parent; ParentSnapshotName = $of.checkpoints.Where({ $_.Id -eq $one.parent })[0].Name; State = $(if ($one.hasMemory) { 'Saved' } else { 'Off' }); HardDrives = @($one.hardware.files.ForEach({ @{ Path = $_ } })) } }
+        foreach ($one in $of.checkpoints.Where({ $vm -or $_.Id -eq $of.basedOn })) { New-View ([VMSnapshot]) $one @{ vm = $of; Id = Get-RealId $of $one.Id; VMId = $of.Id; CreationTime = $one.Id; ParentSnapshotId = Get-RealId $of $one.parent; ParentSnapshotName = $of.checkpoints.Where({ $_.Id -eq $one.parent })[0].Name; State = $(if ($one.hasMemory) { 'Saved' } else { 'Off' }); HardDrives = @(Get-HeldDrives $one) } }
     }
     'Checkpoint-VM' = {
         $name = if ($b.SnapshotName) { $b.SnapshotName } else { "$($vm.Name) - (12/24/2026 - 10:00:00 PM)" }

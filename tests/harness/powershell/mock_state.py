@@ -19,6 +19,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.snapshots import Snapshot, files, shown, shown_parent
 from hvgui.cluster.records.storage import Controller, LunUse, Slot, VirtualDisk, VolumeState
 from hvgui.cluster.records.vm_settings import (
+    FOLDER_PROPERTIES,
     DeviceKind,
     GuestMemory,
     IntegrationService,
@@ -30,6 +31,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import possible_switches, switch_name
 from hvgui.cluster.rules.quorum import model_of, witness_lun
+from hvgui.cluster.rules.storage.vm_folders import folders_of
 from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.rules.vms.protection import unreplicated_disks
 from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
@@ -385,6 +387,7 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
         "Generation": vm.generation,
         "Version": f"{vm.version or cluster.profile.vm_version:.1f}",
         "ConfigurationLocation": drives[0][1].rpartition("\\")[0] if drives else "",
+        **{FOLDER_PROPERTIES[folder.use]: folder.path for folder in folders_of(vm) if vm.folders},
         **_processors_memory_and_notes(vm),
         **_other_settings(cluster, vm),
         "role": _role(cluster, vm) if vm.highly_available else None,
@@ -466,7 +469,7 @@ _OWN = {
     "merging",
     "layer",
     "layers",
-    "ConfigurationLocation",
+    *FOLDER_PROPERTIES.values(),
     "RouteHistoryLength",
 }
 """Keys that a lab doesn't have, or numbers differently."""

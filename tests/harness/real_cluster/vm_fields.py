@@ -6,7 +6,7 @@ NEVER_CHANGED_BY_A_STEP = frozenset(
         *("preferred_owners", "possible_owners", "priority", "failover", "anti_affinity", "preferred_site"),
         *("migration_networks", "move_type", "start_delay_seconds", "resiliency_seconds", "storage_pause_seconds"),
         *("services_off", "start_order", "devices", "checkpoints", "automatic_checkpoints", "allows_nesting"),
-        *("local_files", "tpm_guardians", "virtual_sans"),
+        *("local_files", "folders", "tpm_guardians", "virtual_sans"),
     }
 )
 """The property of random orders checks that. A real checkpoint can bring some back, which a row calls not read."""
@@ -14,7 +14,7 @@ _FOLLOW_FROM_THE_STATE = {
     "started_ns",
     *("assigned_bytes", "saved_bytes", "left_file_bytes", "seen_features", "booted_vendor", "task", "pending"),
     *("failed_over_ns", "failed_ns", "starts_again", "fails_back_to", "follows_storage_ns", "lacks_room"),
-    *("read_fault", "surplus", "disks.away"),
+    *("read_fault", "surplus", "disks.away", "disks.has_changed_parent"),
 }
 _OF_THE_GUEST = {
     *("guest", "load", "clients", "reported", "memory_status", "memory.regions", "memory.cold_zero_share"),

@@ -24,6 +24,7 @@ from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.records.vm_settings import (
     CheckpointType,
     DeviceKind,
+    FileUse,
     Guest,
     IntegrationService,
     MemorySettings,
@@ -262,6 +263,9 @@ CASES = (
     Case(RemoveController(OFF), (AddController(OFF),)),
     Case(MoveStorage(RUNS, VOLUME2)),
     Case(MoveStorage(ALONE, to=NODE2)),
+    Case(MoveStorage(RUNS, VOLUME1, only=(_DATA,))),
+    Case(MoveStorage(RUNS, VOLUME2, only=(FileUse.CONFIGURATION, (Controller.IDE, 0, 0)))),
+    Case(MoveStorage(RUNS, VOLUME2, only=(FileUse.CHECKPOINTS, (Controller.IDE, 0, 0))), _STANDARD),
     Case(NewVm("New [1]", NEW_ID, NODE2, vcpus=2, size_bytes=GIB, volume=VOLUME2, then_start=True, switch="Clients")),
     Case(NewVm("Dynamic", NEW_ID, NODE2, size_bytes=GIB, volume=VOLUME2, dynamic_memory=True)),
     Case(NewVm("Child", NEW_ID, NODE2, volume=VOLUME2, image=LOOSE, then_start=True)),

@@ -42,9 +42,9 @@ _IMPORTED_VM = {
         " usual_demand",
     ),
     **_because(_OBSERVED, "unread_memory is_id_assumed cloned_from read_fault"),
-    **_because(_OBSERVED, "is_size_assumed", "disks."),
+    **_because(_OBSERVED, "is_size_assumed has_changed_parent", "disks."),
     **_because(_OBSERVED, "real_id", "adapters."),
-    **_because(_OBSERVED, "is_replica protection reported local_files are_controllers_read memory_status"),
+    **_because(_OBSERVED, "is_replica protection reported local_files folders are_controllers_read memory_status"),
     **_because(
         _OBSERVED,
         "system integration_components components_at_restart computer_name is_domain_controller is_no_controller "

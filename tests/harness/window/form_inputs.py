@@ -22,6 +22,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.storage.move_storage.parts_list import PartsList
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.space.folder_field import FolderField
 from hvgui.gui.space.volume_chooser import VolumeChooser
@@ -133,6 +134,8 @@ def _values_for(field: Field[Any]) -> list[Any]:
         return [choice.value for choice in control.choices if not choice.reason]
     if isinstance(control, VolumeChooser):
         return [option.place for option in control.options]
+    if isinstance(control, PartsList):
+        return [(row.part,) for row in control.rows if not row.reason]
     if isinstance(getattr(control, "buttons", None), dict):
         return [value for value, button in control.buttons.items() if button.isEnabled()]
     return [_typed_value(field)]

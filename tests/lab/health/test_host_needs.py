@@ -215,6 +215,18 @@ def test_tie_survives_anonymizing_and_writing(tie: str, tmp_path: Path) -> None:
     assert [refusal_on_oak(cluster_of(copy, tmp_path)) for copy in (written, json.loads(anonymous))] == [code, code]
 
 
+@pytest.mark.parametrize("tie", ["configuration", "checkpoints"])
+def test_fix_for_a_local_folder_moves_no_disk(tie: str, tmp_path: Path) -> None:
+    lab = lab_of(tmp_path, *TIES[tie][2])
+    disks = lab.world.cluster.vms[BOOKS].disks
+    (request,) = findings_on_books(lab.world.cluster)["local-file"].fix.requests
+    assert [use.value for use in request.only] == ["configuration" if tie == "configuration" else "checkpoint folder"]
+
+    fix(lab, "local-file")
+    assert lab.world.cluster.vms[BOOKS].disks == disks
+    assert refusal_on_oak(lab.world.cluster) is None
+
+
 @pytest.mark.parametrize("case", HARMLESS)
 def test_what_every_node_has_is_no_tie(case: str, tmp_path: Path) -> None:
     cluster = cluster_of(inventory(*HARMLESS[case]), tmp_path)

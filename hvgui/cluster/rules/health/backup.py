@@ -51,7 +51,7 @@ CHECKS = (
         changes=MOVES,
         endangers=USE_OF_FILES,
         code="damaged-chain",
-        remark="Hyper-V couldn't open a disk file or one of its parents",
+        remark="Hyper-V couldn't open a disk file or one of its parents, or a VM has written to a base image",
     ),
     HealthCheck(
         "Very long chain, or checkpoint files without a checkpoint",

@@ -15,7 +15,8 @@ from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Lun, San, VirtualDisk, Volume
-from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes
+from hvgui.cluster.records.vm_settings import FileUse
+from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, recorded_folder
 from hvgui.cluster.rules.knowledge.facts import fact_name, gap_of, source_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
@@ -86,7 +87,9 @@ def has_assumed_file(cluster: Cluster, vms: Iterable[VmId]) -> bool:
 def made_up_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
     """Return how much of the space that a VM takes is made up: such files, and a memory file of an assumed size."""
     size_bytes = sum(disk.file_bytes for disk in vm.disks if is_file_size_assumed(cluster, disk))
-    if rests_on_stand_in(cluster, vm, Input.VM_MEMORY):
+    configuration = recorded_folder(vm, FileUse.CONFIGURATION)
+    has_memory_file = configuration is None or not configuration.is_removed
+    if has_memory_file and rests_on_stand_in(cluster, vm, Input.VM_MEMORY):
         size_bytes += memory_file_bytes(cluster.profile, vm)
     return size_bytes
 

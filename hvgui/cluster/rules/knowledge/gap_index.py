@@ -24,7 +24,7 @@ from hvgui.cluster.rules.knowledge.gap_topics import (
 from hvgui.cluster.rules.knowledge.gaps import DERIVED_TOPICS, derived_gaps, open_part, recorded_gaps
 from hvgui.cluster.rules.knowledge.legacy_records import TOPIC_OF_CHECK, gaps_of_checks
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab, origin_of
-from hvgui.cluster.rules.storage.base_images import disks_and_images
+from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 
@@ -212,7 +212,7 @@ def _volumes_of(cluster: Cluster, record: object) -> list[VolumeId] | None:
     if isinstance(record, VirtualDisk):
         return [] if record.volume is None else [record.volume]
     if isinstance(record, VirtualMachine):
-        return [disk.volume for disk in disks_and_images(cluster, record) if disk.volume is not None]
+        return [disk.volume for disk in needed_files(cluster, record) if disk.volume is not None]
     return None
 
 

@@ -11,15 +11,23 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.storage import DiskKey, VirtualDisk
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, needed_folders
 from hvgui.cluster.rules.legacy_engine_rules import forgets_base_images
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 
 # The files of a VM
 
 
+def needed_files(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+    """Return the files that a node must be able to access to start or take a VM. The VM may be a planned one."""
+    files = disks_and_images(cluster, vm)
+    if not vm.folders:
+        return files
+    return files + tuple(folder.as_file for folder in needed_folders(vm))
+
+
 def disks_and_images(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
-    """Return the files that a node must be able to access to run a VM. The VM may be a planned one."""
+    """Return the part of `needed_files` that a running guest reads and writes."""
     return vm.disks + images_of(cluster, vm)
 
 
@@ -127,12 +135,20 @@ def vms_with_image_in(cluster: Cluster, *, volume: VolumeId | None = None, lun: 
 
 
 def vms_needing_volume(cluster: Cluster, volume: VolumeId) -> tuple[VmId, ...]:
-    """Return the VMs that can't run without a volume, because it has one of their disks or images, by ID."""
+    """Return the VMs that have one of their `needed_files` on a volume, by ID."""
+    running_on = vms_running_on_volume(cluster, volume)
+    with_folder = map(cluster.vms.__getitem__, cluster.vms_with_folder_on(volume))
+    needing = [vm.id for vm in with_folder if any(folder.volume == volume for folder in needed_folders(vm))]
+    return tuple(sorted({*running_on, *needing})) if needing else running_on
+
+
+def vms_running_on_volume(cluster: Cluster, volume: VolumeId) -> tuple[VmId, ...]:
+    """Return the VMs whose guests stop without a volume, because it has one of their disks or images, by ID."""
     return _with_running_on_images(cluster, cluster.vms_on_volume(volume), volume, None)
 
 
 def vms_needing_lun(cluster: Cluster, lun: LunId) -> tuple[VmId, ...]:
-    """Return the VMs with a disk or an image directly on a LUN, by ID."""
+    """Return the VMs that have one of their `needed_files` directly on a LUN, by ID."""
     return _with_running_on_images(cluster, cluster.vms_on_lun(lun), None, lun)
 
 
@@ -147,6 +163,12 @@ def _with_running_on_images(
         return not vm.snapshots or any(_storage_of(image) == (volume, lun) for image in images_of(cluster, vm))
 
     return tuple(sorted({*stored, *(vm for vm in on_images if runs_on_image_there(cluster.vms[vm]))}))
+
+
+def holders_of(cluster: Cluster, image: VirtualDisk) -> list[VirtualMachine]:
+    """Return the VMs that have an image attached as their present disk."""
+    holders = map(cluster.vms.__getitem__, _parent_index(cluster).holders.get(image.path.lower(), ()))
+    return [vm for vm in holders if any(disk.key == image.key for disk in vm.disks)]
 
 
 def vms_holding_images(cluster: Cluster) -> set[VmId]:

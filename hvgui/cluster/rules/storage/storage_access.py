@@ -36,9 +36,10 @@ from hvgui.cluster.cluster import Cluster, LinkKey, remembered, remembered_until
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vm_settings import VmFolder
+from hvgui.cluster.records.vms import VirtualMachine, VmState, needed_folders
 from hvgui.cluster.rules.network.connectivity import are_joined
-from hvgui.cluster.rules.storage.base_images import disks_and_images, vms_needing_volume
+from hvgui.cluster.rules.storage.base_images import disks_and_images, needed_files, vms_needing_volume
 from hvgui.cluster.rules.storage.self_hosted_shares import is_server_down, node_with_share, shares_on
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
@@ -246,6 +247,11 @@ def disk_access(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> Access:
     return Access.DIRECT
 
 
+def lost_folders(cluster: Cluster, vm: VirtualMachine) -> list[VmFolder]:
+    """Return the folders that a VM needs, and that its node can't access."""
+    return [folder for folder in needed_folders(vm) if not disk_access(cluster, vm.owner, folder.as_file).is_there]
+
+
 def keeps_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM could access all its disks if its node were isolated.
 
@@ -266,8 +272,8 @@ def is_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def is_on_offline_volume(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM has a disk or an image on a volume that is offline for all nodes."""
-    volumes = (cluster.volumes[disk.volume] for disk in disks_and_images(cluster, vm) if disk.volume is not None)
+    """Return whether a VM needs a file on a volume that is offline for all nodes."""
+    volumes = (cluster.volumes[disk.volume] for disk in needed_files(cluster, vm) if disk.volume is not None)
     return any(volume.state is VolumeState.OFFLINE for volume in volumes)
 
 

@@ -16,7 +16,12 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKey, DiskKind, NodeDrive, VirtualDisk
-from hvgui.cluster.records.vms import VirtualMachine, first_virtual_disk, memory_file_bytes
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    beside_checkpoint_memory,
+    configuration_file,
+    memory_file_bytes,
+)
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -149,15 +154,22 @@ class StoragePlace(NamedTuple):
         return "the local disk"
 
     def vms_in(self, cluster: Cluster) -> tuple[VmId, ...]:
-        """Return the VMs with disks on it, by ID. Of a drive, those that are on its node."""
+        """Return the VMs with disks or folders on it, by ID. Of a drive, those that are on its node."""
         if self.volume is not None:
-            return cluster.vms_on_volume(self.volume)
+            with_disks = cluster.vms_on_volume(self.volume)
+            with_folder = cluster.vms_with_folder_on(self.volume)
+            return tuple(sorted({*with_disks, *with_folder})) if with_folder else with_disks
         if self.lun is not None:
             return cluster.vms_on_lun(self.lun)
         if self.local_node is None or not self.drive:
             return ()
         on_node = sorted(cluster.vms_on(self.local_node))
-        return tuple(vm for vm in on_node if self.holds_any(cluster, cluster.vms[vm].disks))
+        return tuple(vm for vm in on_node if self.holds_any(cluster, disks_and_folders(cluster.vms[vm])))
+
+
+def disks_and_folders(vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+    """Return a VM's disks, and a file for each folder that is apart from them."""
+    return vm.disks + tuple(folder.as_file for folder in vm.folders if not folder.is_removed)
 
 
 def summed_by_place(cluster: Cluster, files: Iterable[VirtualDisk]) -> list[VirtualDisk]:
@@ -191,9 +203,9 @@ def thin_volume_places(cluster: Cluster) -> list[StoragePlace]:
 
 
 def memory_file_place(cluster: Cluster, vm: VirtualMachine) -> StoragePlace | None:
-    """Return where a VM has its memory file. None: it has no virtual disk."""
-    first = first_virtual_disk(vm)
-    return None if first is None else StoragePlace.of(cluster, first)
+    """Return where a VM has its memory file. None: that isn't known."""
+    file = configuration_file(vm)
+    return None if file is None else StoragePlace.of(cluster, file)
 
 
 class PlaceSize(NamedTuple):
@@ -375,7 +387,7 @@ def _disk_and_checkpoint_bytes(cluster: Cluster, vm: VirtualMachine, place: Stor
         else:
             disk_bytes += file.file_bytes
     for checkpoint in vm.snapshots:
-        if checkpoint.disks and place.holds(cluster, checkpoint.disks[0]):
+        if place.holds_any(cluster, beside_checkpoint_memory(vm, checkpoint.disks)):
             checkpoint_bytes += checkpoint.memory_bytes
     return disk_bytes, checkpoint_bytes
 

@@ -1,8 +1,8 @@
 """How long a guest takes to boot beside other boots and the running guests. The engine and all forecasts ask here.
 
-A boot is a fixed amount of work for its node's processors and for the SAN with its first disk, and the busier of the
-two decides. Its length is settled when it begins: the first VM of a boot storm is back soon, and the last one when the
-work of all is done. Running guests count with their average load.
+A boot is a fixed amount of work for its node's processors and for the SAN with its first disk, or with that disk's
+base image. The busier of the two decides. Its length is settled when it begins: the first VM of a boot storm is back
+soon, and the last one when the work of all is done. Running guests count with their average load.
 
 Meanwhile, the boots on a device share what it leaves them evenly: see `boot_pace_on_node` and `boot_pace_on_san`.
 """
@@ -33,8 +33,9 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import processor_capacity
 from hvgui.cluster.results.metrics import disks_in_use
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.legacy_engine_rules import empty_disks_take_traffic
+from hvgui.cluster.rules.legacy_engine_rules import boots_ignore_images, empty_disks_take_traffic
 from hvgui.cluster.rules.measurements.copy_speeds import san_of
+from hvgui.cluster.rules.storage.base_images import disks_and_images, images_below
 from hvgui.cluster.rules.storage.storage_access import guest_slowdown
 from hvgui.cluster.rules.vms.guests import MAX_EMULATED_IOPS, emulation_processors
 from hvgui.cluster.values.ids import NodeId, SanId
@@ -52,7 +53,7 @@ def boot_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
     san = boot_san(cluster, vm)
     if san is not None:
         slowdown = max(slowdown, _slowdown_on_san(cluster, sums, san))
-    return lone_boot_seconds(cluster, vm.disks) * slowdown
+    return lone_boot_seconds(cluster, _files_of_boot(cluster, vm)) * slowdown
 
 
 def boot_pace_on_node(cluster: Cluster, node: NodeId) -> float:
@@ -67,7 +68,7 @@ def boot_pace_on_san(cluster: Cluster, san: SanId) -> float:
 
 def boot_processors(cluster: Cluster, vm: VirtualMachine, seconds: float) -> float:
     """Return how many processors a VM has kept busy on average in a boot that took so long."""
-    lone_seconds = lone_boot_seconds(cluster, vm.disks)
+    lone_seconds = lone_boot_seconds(cluster, _files_of_boot(cluster, vm))
     pace = lone_seconds / seconds if seconds > lone_seconds else 1.0
     return min(cluster.profile.failures.boot_processors * pace, vm.vcpus)
 
@@ -105,12 +106,21 @@ def may_storage_delay_boots(cluster: Cluster, more_boots: int) -> bool:
 
 
 def boot_san(cluster: Cluster, vm: VirtualMachine) -> SanId | None:
-    """Return the SAN that a VM boots from. None: all its disks are on its node."""
+    """Return the SAN that a VM boots from. None: it boots from its node's own drive."""
+    images = images_below(cluster, vm, vm.disks[:1])
+    if images and not boots_ignore_images(cluster):
+        # A differencing disk has little of the guest's system.
+        san = san_of(cluster, max(images, key=lambda image: image.file_bytes))
+        return None if san is None else san.id
     for disk in vm.disks:
         san = san_of(cluster, disk)
         if san is not None:
             return san.id
     return None
+
+
+def _files_of_boot(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+    return vm.disks if boots_ignore_images(cluster) else disks_and_images(cluster, vm)
 
 
 def demand_sums(cluster: Cluster) -> DemandIndex:

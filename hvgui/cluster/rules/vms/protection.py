@@ -71,6 +71,13 @@ def disk_chains(vm: VirtualMachine) -> list[tuple[VirtualDisk, DiskChain]]:
     return [(disk, chain) for chain in vm.protection.chains for disk in vm.disks if disk.slot == chain.slot]
 
 
+def chain_below(vm: VirtualMachine, file: VirtualDisk) -> DiskChain | None:
+    """Return the chain of a disk, if this is the lowest of its files that has a record."""
+    if any(other.path == file.parent for other in vm.checkpoint_disks):
+        return None
+    return next((chain for chain in vm.protection.chains if chain.slot == file.slot), None)
+
+
 def is_shared_vhdx(disk: VirtualDisk) -> bool:
     """Return whether a disk is shared without being a VHD Set, so that the host can't back it up."""
     return disk.shared and not disk.path.lower().endswith(".vhds")

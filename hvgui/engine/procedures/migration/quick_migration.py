@@ -74,9 +74,11 @@ from hvgui.engine.state.procedure import (
     procedure_fields,
     seconds_since,
 )
+from hvgui.engine.state.written_images import note_written
 from hvgui.engine.storage import transfers
 from hvgui.requests.checks.memory_files import start_room_problems
 from hvgui.requests.checks.migration_checks import neighbours, storage_problems
+from hvgui.requests.checks.needed_files import unopened_disk_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
@@ -464,6 +466,7 @@ def _arrive(world: World, procedure: Move) -> None:
     problems = blockers(storage_problems(world.cluster, stopped, procedure.target))
     if procedure.starts:
         problems += blockers(start_room_problems(world.cluster, stopped))
+        problems += unopened_disk_problems(world.cluster, stopped)
     if problems:
         _fail_move_because(
             world, procedure, f"{problems[0].message.removesuffix('.')}{_state_after_failure(world, procedure)}"
@@ -475,7 +478,8 @@ def _arrive(world: World, procedure: Move) -> None:
     if not procedure.starts:
         _succeed_move(world, procedure)
         return
-    record_updates.power_on(world, vm, VmState.STARTING)
+    vm = record_updates.power_on(world, vm, VmState.STARTING)
+    note_written(world, vm, vm.disks)
     record_updates.enter(world, procedure.task, Phase.STARTING)
     seconds = record_updates.begin_boot(world, procedure.task, world.cluster.vms[vm.id])
     keep_until(world, replace(procedure, step=MoveStep.STARTING), seconds)

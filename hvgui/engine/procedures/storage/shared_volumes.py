@@ -15,6 +15,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.engine.procedures.vms import lifecycle
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_luns, about_volumes
 from hvgui.engine.storage.coordinators import COORDINATOR_MOVE_SECONDS, change_coordinator, move_lun
@@ -86,6 +87,9 @@ def remove(world: World, volume_id: VolumeId) -> None:
     lun_path = new_root(cluster, StoragePlace(lun=volume.lun))
     for key in [key for key, detached in cluster.detached_disks.items() if detached.disk.volume == volume_id]:
         _relocate(world, cluster.detached_disks[key], volume.path, lun_path, lun=volume.lun)
+    for vm in map(cluster.vms.__getitem__, cluster.vms_with_folder_on(volume_id)):
+        folders = (replace(folder, volume=None) if folder.volume == volume_id else folder for folder in vm.folders)
+        record_updates.keep_vm(world, replace(vm, folders=tuple(folders)))
     cluster.remove_volume(volume_id)
     if any(volume_id in rule.volumes for rule in cluster.affinity.rules):
         cluster.put(cluster.affinity.without(volume=volume_id))

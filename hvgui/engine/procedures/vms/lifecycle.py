@@ -10,6 +10,8 @@ waiting to start, or reading its saved state, stays off or saved, and is started
 A VM can be turned off while it boots, or while it waits for earlier sets or for other VMs to boot. In the other steps,
 that is refused.
 
+A start fails if a base image keeps the VM's disks from opening: see `rules/storage/written_images.py`.
+
 If the VM loses its disks, a start ends (one that is waiting for memory ends when its turn comes). The VM is left off or
 with its saved state, and starts again once its disks are back. A shutdown or save ends too, and the VM is paused
 (paused-critical) until then. A failed link affects none of them. Restarts are done by the cluster (`failover`), as for
@@ -29,6 +31,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.legacy_engine_rules import starts_give_up_early
+from hvgui.cluster.rules.storage.written_images import why_disks_dont_open
 from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
@@ -38,6 +41,7 @@ from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
+from hvgui.engine.state.written_images import note_written
 from hvgui.engine.storage import transfers
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.vm_feature_warnings import hears_shutdown
@@ -347,12 +351,17 @@ def _stop_waiting(world: World, procedure: Procedure, text: str) -> None:
 
 
 def _power_on(world: World, procedure: Start, vm: VirtualMachine) -> None:
+    if why := why_disks_dont_open(world.cluster, vm):
+        _stop_waiting(world, keep(world, procedure), f"Starting {vm.name} failed because {why}")
+        return
     if procedure.step is StartStep.BOOTING:
-        record_updates.power_on(world, vm, VmState.STARTING)
+        vm = record_updates.power_on(world, vm, VmState.STARTING)
+        note_written(world, vm, vm.disks)
         _log_step(world, procedure, "start-began", f"{vm.name} is starting")
         keep_until(world, procedure, record_updates.begin_boot(world, procedure.task, world.cluster.vms[vm.id]))
         return
     vm = record_updates.power_on(world, vm, VmState.RESTORING)
+    note_written(world, vm, vm.disks)
     _log_step(world, procedure, "start-began", f"{vm.name} is being restored from its saved state")
     transfers.transfer_state(world, procedure, vm)
 

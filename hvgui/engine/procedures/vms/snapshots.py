@@ -36,12 +36,13 @@ from hvgui.cluster.records.snapshots import (
 )
 from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, beside_checkpoint_memory
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.legacy_engine_rules import checkpoints_hold_few_settings, jobs_have_short_routes
 from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, merging_offload
 from hvgui.cluster.rules.storage.storage_access import Access, disk_access
+from hvgui.cluster.rules.storage.vm_folders import keeping_folders
 from hvgui.cluster.rules.storage.volume_space import summed_by_place
 from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint, restored_adapters
 from hvgui.cluster.rules.vms.new_checkpoint import disks_above_snapshot, with_new_checkpoint
@@ -52,6 +53,7 @@ from hvgui.engine.procedures.storage import disks
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
+from hvgui.engine.state.written_images import note_written
 from hvgui.engine.storage import growth as storage_growth
 from hvgui.engine.storage import legacy_routes, transfers
 from hvgui.requests.bases import FreeVmRequest
@@ -114,7 +116,7 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
         _abort_snapshot(world, self, TaskState.FAILED, f"failed because {cause}")
 
     def storage_changed(self, world: World) -> None:
-        transfers.reroute_transfer(world, self, self.flow)
+        transfers.reroute_transfer(world, self, self.flow, beside=_checkpoint_folder(world.cluster.vms[self.vm]))
 
 
 def _abort_snapshot(world: World, procedure: TakeSnapshotProcedure, state: TaskState, how: str) -> None:
@@ -156,7 +158,7 @@ def take_snapshot(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> 
         node=vm.owner,
         task=task,
     )
-    flow = transfers.open_state_flow(world, task, vm)
+    flow = transfers.open_state_flow(world, task, vm, beside=_checkpoint_folder(vm))
     if flow is None:
         keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
     else:
@@ -185,6 +187,11 @@ def _finish_snapshot(world: World, procedure: TakeSnapshotProcedure) -> None:
     record_updates.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
 
 
+def _checkpoint_folder(vm: VirtualMachine) -> VirtualDisk | None:
+    """Return a file in the folder that gets a checkpoint's memory. None: that is where a saved state goes too."""
+    return next(iter(beside_checkpoint_memory(vm, vm.disks)), None) if vm.folders else None
+
+
 def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> None:
     """Add a snapshot that keeps the VM's present disks, and give the VM new differencing disks on top of them."""
     if any(not disk.path for disk in vm.disks):
@@ -193,7 +200,7 @@ def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> N
     record_updates.keep_vm(
         world, with_new_checkpoint(vm, name, world.now_ns, memory_bytes, holds_few_settings=holds_few)
     )
-    for disk in vm.disks[:1]:
+    for disk in beside_checkpoint_memory(vm, vm.disks):
         occupy_files(world, disk, memory_bytes)
 
 
@@ -221,6 +228,7 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
     )
     if snapshot.held is not None:
         restored = replace(restored, adapters=restored_adapters(world.cluster, vm, snapshot.held.adapters))
+    restored = keeping_folders(world.cluster, vm, restored)
     # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
     record_updates.keep_vm(world, _without_leaves(world, restored))
     world.pending.vm_changed(vm_id)
@@ -260,7 +268,7 @@ def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> Non
     name = by_id(vm.snapshots)[snapshot_id].name
     for snapshot in vm.snapshots:
         if snapshot.id in deleted and snapshot.memory_bytes:
-            for disk in snapshot.disks[:1]:
+            for disk in beside_checkpoint_memory(vm, snapshot.disks):
                 occupy_files(world, disk, -snapshot.memory_bytes)
     marked = tuple(
         replace(snapshot, is_deleted=True, memory_bytes=0) if snapshot.id in deleted else snapshot
@@ -530,6 +538,8 @@ def _finish_merge(world: World, procedure: MergeProcedure) -> None:
         world.flows.close(procedure.flow)
     _book_merged_space(world, vm, merging)
     record_updates.keep_vm(world, _with_merged_files(vm, merging))
+    written = [merged for upper, merged in merging.pairs if merged.path != upper.path]
+    note_written(world, world.cluster.vms[vm.id], written)
     text = f"The files of '{lower.name}' of {vm.name} were merged"
     procedure.report_end(world, TaskState.SUCCEEDED, text)
 

@@ -234,6 +234,19 @@ def _inner(value: dict[str, Value]) -> Value:
     return None
 
 
+def as_bytes(value: Value) -> int | None:
+    """Return a value as bytes, below 2^60: a number, its text, or text with a unit. None: it's no size."""
+    number = as_number(value)
+    if number is None and isinstance(value, str):
+        try:
+            number = float(parse_bytes(value[:64]))
+        except ValueError:
+            return None
+    if number is None or not 0 <= number < 2**60:
+        return None
+    return round(number)
+
+
 def as_number(value: Value) -> float | None:
     """Return a finite number from a number or numeric text, or None."""
     plain = as_scalar(value)
@@ -380,16 +393,10 @@ class PsObject:
         value = self.raw(*names)
         if value is None:
             return None
-        number = as_number(value)
-        if number is None and isinstance(value, str):
-            try:
-                number = float(parse_bytes(value[:64]))
-            except ValueError:
-                number = None
-        if number is None or not 0 <= number < 2**60:
+        size_bytes = as_bytes(value)
+        if size_bytes is None:
             self._ignore(names, "isn't a size in bytes. It was ignored.")
-            return None
-        return round(number)
+        return size_bytes
 
     def memory(self, *names: str) -> int | None:
         """Return a property as bytes of memory. A value that is too small to be bytes is read as megabytes."""

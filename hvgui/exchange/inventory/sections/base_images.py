@@ -20,6 +20,7 @@ from hvgui.cluster.rules.storage.file_users import comparable_path, disk_files
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value
 from hvgui.exchange.inventory.sections.checkpoint_files import ParentFiles
+from hvgui.exchange.inventory.sections.hidden_files import with_hidden_sizes
 from hvgui.exchange.inventory.sections.shared_volumes_and_disks import InventoryStorage
 
 _OTHER_SPELLINGS = (
@@ -65,7 +66,7 @@ class InventoryImages:
             return replace(disk, kind=DiskKind.DIFFERENCING, parent=self._add_chain(vm, disk, paths, parents))
 
         snapshots = tuple(replace(state, disks=tuple(map(linked_disk, state.disks))) for state in vm.snapshots)
-        return replace(vm, disks=tuple(map(linked_disk, vm.disks)), snapshots=snapshots)
+        return with_hidden_sizes(replace(vm, disks=tuple(map(linked_disk, vm.disks)), snapshots=snapshots), parents)
 
     def _add_chain(self, vm: VirtualMachine, child: VirtualDisk, paths: Sequence[str], parents: ParentFiles) -> str:
         """Note the images below a disk, and return the path of the first one as its record spells it."""

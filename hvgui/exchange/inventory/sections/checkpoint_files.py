@@ -17,13 +17,12 @@ from hvgui.cluster.records.protection import CHECKPOINT_FILES, guess_base_path
 from hvgui.cluster.records.snapshots import Snapshot, checkpoints_below, deleted, files, is_single
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk, base_disk, hot_bytes
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list
+from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_bytes, as_list
 from hvgui.requests.vms.settings import LONGEST_PATH
 
 _NAME = "Earlier checkpoint"
 _NOW = -1
 """The ID under which the VM's present state takes part in the tree."""
-_MAX_FILE_BYTES = 2**60
 
 
 def _is_checkpoint_file(path: str) -> bool:
@@ -54,8 +53,8 @@ class ParentFiles:
         if is_root and self._is_base_null:
             self.by_child.setdefault(path.lower(), guess_base_path(path))
         for parent, size in zip(parents, as_list(drive.raw("ParentFileSizes")), strict=False):
-            if isinstance(size, int) and 0 < size < _MAX_FILE_BYTES:
-                self._file_bytes[parent.lower()] = int(size)
+            if size_bytes := as_bytes(size):
+                self._file_bytes[parent.lower()] = size_bytes
 
     def file_bytes(self, path: str) -> int:
         """Return the size of a parent's file. 0: it wasn't read."""

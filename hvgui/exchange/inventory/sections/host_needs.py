@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
-from hvgui.cluster.records.vm_settings import DvdImage, FileUse, LocalFile, TpmGuardian
+from hvgui.cluster.records.vm_settings import FOLDER_PROPERTIES, DvdImage, FileUse, LocalFile, TpmGuardian
 from hvgui.cluster.records.vms import VirtualMachine, with_discs
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value
@@ -18,11 +18,6 @@ from hvgui.exchange.inventory.sections.shared_volumes_and_disks import Inventory
 from hvgui.requests.checks.host_needs import can_unlock_tpm
 from hvgui.requests.vms.settings import LONGEST_PATH
 
-_FOLDERS = {
-    FileUse.CONFIGURATION: "ConfigurationLocation",
-    FileUse.CHECKPOINTS: "SnapshotFileLocation",
-    FileUse.SMART_PAGING: "SmartPagingFilePath",
-}
 _CHECKPOINT_SUFFIXES = (".avhd", ".avhdx")
 
 
@@ -69,7 +64,7 @@ def _other_needed_paths(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[T
 
 
 def _local_files(vm: VirtualMachine, entry: PsObject, storage: InventoryStorage) -> Iterator[LocalFile]:
-    for use, name in _FOLDERS.items():
+    for use, name in FOLDER_PROPERTIES.items():
         folder = entry.text(name, longest=LONGEST_PATH)
         if folder and storage.is_local(folder.rstrip("\\/") + "\\"):
             yield LocalFile(use, folder, vm.owner)
@@ -112,10 +107,11 @@ def host_resources_table(node: Node) -> dict[str, Value]:
 
 
 def host_needs_table(vm: VirtualMachine) -> dict[str, Value]:
-    """Return what `with_host_needs` reads, except for discs and parent disks. A shared folder is written as empty."""
+    """Return what `with_host_needs` reads, except for discs and parent disks. An assumed folder is left empty."""
     folders = {file.use: file.path for file in vm.local_files}
+    folders |= {folder.use: folder.path for folder in vm.folders}
     return {
-        **{name: folders.get(use, "") for use, name in _FOLDERS.items()},
+        **{name: folders.get(use, "") for use, name in FOLDER_PROPERTIES.items()},
         "TpmEnabled": bool(vm.tpm_guardians),
         "TpmGuardians": [
             {"EncryptionCertificate": guardian.encryption, "SigningCertificate": guardian.signing}

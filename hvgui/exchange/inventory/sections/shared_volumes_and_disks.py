@@ -122,6 +122,24 @@ class InventoryStorage:
             return self._local_location(path, owner, where, clustered)
         return FileLocation(lun=lun)
 
+    def place_of_folder(self, path: str, vm: VirtualMachine, *, adds_share: bool) -> FileLocation | None:
+        """Return the location of a VM's folder. None: the inventory doesn't list that, or contradicts itself."""
+        file = f"{path}\\file"
+        if self.is_local(file):
+            return FileLocation(local_node=vm.owner)
+        parts = file.lower().split("\\")
+        if _SHARED_FOLDER in parts[1:3] and parts[parts.index(_SHARED_FOLDER) + 1] not in self._volume_at:
+            return None
+        start = "\\".join(parts[:4])
+        is_new_share = not parts[0] and start not in self._volume_at and start not in self._lun_at
+        if is_new_share and not adds_share:
+            return None
+        place = self.place_of(file, vm.owner, vm.name, clustered=False)
+        if place.lun is not None and self.luns[place.lun].owner != vm.owner:
+            return None
+        # A spelling that isn't understood is taken for a local disk.
+        return None if place.local_node is not None else place
+
     def is_local(self, path: str) -> bool:
         """Return whether a file is on a node's own disk. Unlike `place_of`, this adds no volume and no finding."""
         key = path.lower().replace("/", "\\")
@@ -134,7 +152,7 @@ class InventoryStorage:
         return not is_on_share and not is_on_volume and self._mounted_lun(parts) is None
 
     def doubt_if_unavailable(self, path: str, vm: VirtualMachine, topic: Topic) -> None:
-        """Report a file of a VM on a shared volume that is unlisted or offline. The lab only tracks its disks."""
+        """Report a file of a VM on a shared volume that is unlisted or offline, although the VM runs."""
         parts = path.lower().replace("/", "\\").rstrip("\\").split("\\")
         if parts[1:2] != [_SHARED_FOLDER] or len(parts) < 3:
             return

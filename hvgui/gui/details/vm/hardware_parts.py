@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
@@ -10,11 +11,17 @@ from hvgui.cluster.records import snapshots
 from hvgui.cluster.records.gaps import OptionalSetting, RecordFact, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
 from hvgui.cluster.rules.knowledge.assumed_figures import MEMORY_DEMAND, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.facts import Fact, source_of, unread_names
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.storage.base_images import images_of
+from hvgui.cluster.rules.storage.storage_access import lost_folders
+from hvgui.cluster.rules.storage.vm_folders import folder_for
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, looks_short
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes
@@ -31,6 +38,8 @@ from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_model import sampled
 from hvgui.requests.core.problems import capitalized
+
+_MAX_IMAGES = 3
 
 
 class DiskLine(NamedTuple):
@@ -135,10 +144,22 @@ def memory_part(view: ClusterView, vm: VirtualMachine) -> HardwarePart:
 def _disks(cluster: Cluster, vm: VirtualMachine) -> HardwarePart:
     if source_of(cluster, RecordFact.DISK_LIST, vm).is_stand_in:
         return HardwarePart(tr("Disks weren't read"))
+    detail = capitalized(", ".join(_other_files(cluster, vm)))
+    tone = Rating.BAD if cluster.nodes[vm.owner].is_up and lost_folders(cluster, vm) else None
     if not vm.disks:
-        return HardwarePart(tr("No disks"))
+        return HardwarePart(tr("No disks"), detail, tone)
     title = counted(len(vm.disks), "{count} disk", "{count} disks")
-    return HardwarePart(title, disks=tuple(_disk_line(cluster, vm, disk) for disk in vm.disks))
+    return HardwarePart(title, detail, tone, tuple(_disk_line(cluster, vm, disk) for disk in vm.disks))
+
+
+def _other_files(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield what else the VM needs: its configuration, unless all disks are beside it, and its base images."""
+    if configuration := folder_for(vm, FileUse.CONFIGURATION):
+        place = StoragePlace.of(cluster, configuration.as_file)
+        if places_of(cluster, vm.disks) != [place]:
+            yield tr("configuration on {place}", place=place.name_in_sentence(cluster))
+    for image in images_of(cluster, vm)[:_MAX_IMAGES]:
+        yield tr("base image {image} on {place}", image=image.name, place=place_text(cluster, image))
 
 
 def _disk_line(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> DiskLine:

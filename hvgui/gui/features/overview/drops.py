@@ -16,7 +16,7 @@ from hvgui.cluster.results.brief import Brief, Remark, as_sentence, extended
 from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief, remarks_on_job
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.time_range import blackout_text, duration_text
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, disks_and_folders, room_limit
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes
@@ -109,7 +109,7 @@ def _offer(moving: list[VirtualMachine], accepted: int, reason: str, note: Brief
 def _is_on_target(vm: VirtualMachine, target: Ref) -> bool:
     if target.kind is Kind.NODE:
         return vm.owner == target.node
-    return bool(vm.disks) and all(disk.volume == target.number for disk in vm.disks)
+    return bool(vm.disks) and all(file.volume == target.number for file in disks_and_folders(vm))
 
 
 def _request(vm: VirtualMachine, target: Ref) -> Request:

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
+from hvgui.cluster.rules.storage.base_images import vms_with_image_in
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
@@ -78,7 +80,7 @@ def _nothing_to_move(context: CommandContext) -> str:
     volume = _one_volume(context)
     if volume is None:
         return tr("Select one volume.")
-    if not context.cluster.vms_on_volume(volume):
+    if not StoragePlace(volume).vms_in(context.cluster) and not vms_with_image_in(context.cluster, volume=volume):
         return tr("No virtual machine is stored on {volume}.", volume=context.cluster.volumes[volume].name)
     if len(context.cluster.volumes) == 1:
         return tr("This cluster has no other volume. Add one first.")

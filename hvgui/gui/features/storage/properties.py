@@ -47,7 +47,7 @@ _MAX_NODES = 64
 
 def volume_sections(cluster: Cluster, volume: Volume) -> tuple[Section, ...]:
     """Return a volume's properties: state, space, and how each node accesses it."""
-    vms = cluster.vms_on_volume(volume.id)
+    vms = StoragePlace(volume.id).vms_in(cluster)
     free = format_bytes(max(0, volume.size_bytes - volume.used_bytes))
     if is_limited_by_pool(cluster, volume):
         free = tr("{free}, but the pool has room for {room}", free=free, room=format_bytes(room_bytes(cluster, volume)))

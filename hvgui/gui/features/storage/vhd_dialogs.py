@@ -9,7 +9,7 @@ from pathlib import Path
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import with_extension
 from hvgui.exchange.vhd import edits
-from hvgui.exchange.vhd.children import children_beside, parent_of, ruin_text
+from hvgui.exchange.vhd.children import children_beside, parent_of, ruin_text, why_merge_breaks
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import DiskDescription, describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -121,7 +121,7 @@ class EditDiskPage(FilePage):
         self._ruin = ""
         """Says which differencing disks the action would ruin, as of the last check."""
         self._searched: tuple[Path, Path, int] | None = None
-        """What `_ruin` was found for: the disk, the file that changes, and the last change of its folder."""
+        """What `_ruin` was found for: the disk, the file that changes, and the last change of their folders."""
         self.breaks_children = check_box(
             "break children", tr("&Break its differencing disks"), False, shown=lambda: bool(self._ruin)
         )
@@ -170,11 +170,13 @@ class EditDiskPage(FilePage):
         # `planned_work` says what is wrong with the disk.
         with suppress(VhdError, OSError):
             if path is not None and (changed := self._changed_file(path)):
-                now = (path, changed, changed.parent.stat().st_mtime_ns)
+                now = (path, changed, max(file.parent.stat().st_mtime_ns for file in (path, changed)))
                 if now == self._searched:
                     return
-                children = children_beside(changed, except_for=path)
-                ruin = ruin_text(changed, children) if children else ""
+                if changed != path:
+                    ruin = why_merge_breaks(path)
+                elif children := children_beside(path):
+                    ruin = ruin_text(path, children)
                 searched = now
         self._searched = searched
         if ruin != self._ruin:

@@ -28,7 +28,9 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfSpace
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.moved_parts import NEEDS_WHOLE_VM
 from hvgui.requests.migration.quick_migration import MoveVm
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
 from hvgui.requests.vms.lifecycle import ShutDownVm
@@ -69,6 +71,8 @@ def cures_of(cluster: Cluster, refused: RefusedRequest) -> Iterator[Fix]:
         yield from _for_memory(cluster, request, problem)
     elif isinstance(problem, LackOfSpace):
         yield from _for_space(cluster, problem)
+    elif isinstance(request, MoveStorage) and problem.code == NEEDS_WHOLE_VM:
+        yield Fix(tr("Move all files"), instead=replace(request, only=()))
 
 
 def _for_processors(cluster: Cluster, migration: Migration, code: str) -> Iterator[Fix]:

@@ -209,7 +209,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.SAN: ("lun.create", LINE, *_SAN),
     Kind.LUN: _LUN,
     Kind.FILE: ("file.delete",),
-    Kind.DISK: ("vm.expand-disk", "disk.remove"),
+    Kind.DISK: ("vm.expand-disk", "vm.move-storage", "disk.remove"),
     Kind.NETWORKS: _FAILURE,
     Kind.NETWORK: (*_FAILURE, LINE, "network.settings"),
     Kind.LINK: (*_FAILURE, LINE, "network.settings"),

@@ -33,7 +33,8 @@ def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         (leftover_files(cluster, vm) for vm in vms if not vm.protection.is_fragile),
         "{vms} run on chains of leftover files",
         "The files grow unseen, slow the disks down, and keep them from being expanded.",
-        "Find out why the backups don't finish. Then merge the files of each VM with Merge-VHD while it is off.",
+        "Find out why the backups don't finish. Then merge the checkpoint files of each VM with Merge-VHD while it is "
+        "off. Stop at the VM's own disk, and never merge that into a base image.",
     )
     # A pass-through disk that isn't the cluster's has a finding of its own.
     explained_vms = {vm for gap in open_gaps_on(cluster, (Topic.UNSHARED_DISKS,)) for vm in gap.vms}

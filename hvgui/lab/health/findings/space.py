@@ -55,6 +55,8 @@ from hvgui.requests.findings.parts import (
 )
 from hvgui.requests.findings.volumes import full_cluster_disk, full_drive, full_volume, gain_text, more_space_fix
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
+from hvgui.requests.migration.move_outcomes import left_behind_text
+from hvgui.requests.migration.moved_parts import part_names
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.migration.volume_evacuation import ROOMY, MovableVms, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.storage.extend_volume import ExtendVolume
@@ -212,7 +214,7 @@ def _free_space_fix(
 ) -> HealthFix:
     """Merge the old checkpoints, and move VMs until the merges have room and the volume is no longer nearly full."""
     busy = (task for task in cluster.tasks.values() if task.kind in (TaskKind.MERGE, TaskKind.STORAGE_MIGRATION))
-    if not {task.vm for task in busy}.isdisjoint(cluster.vms_on_volume(volume.id)):
+    if not {task.vm for task in busy}.isdisjoint(StoragePlace(volume.id).vms_in(cluster)):
         return HealthFix(f"Wait until the files on {volume.name} have been moved or merged.")
     if not cluster.luns[volume.lun].up:
         return more_space_fix(volume)
@@ -224,8 +226,10 @@ def _free_space_fix(
     if moves is None or not (moves or old_sets):
         return _extension_fix(cluster, volume, growth_bytes)
     if not old_sets:
-        return offered(cluster, "Move VMs", f"{_move_text(cluster, moves)}.", moves)
-    return _merge_fix(cluster, old_sets, moves)
+        fix = offered(cluster, "Move VMs", f"{_move_text(cluster, moves)}.", moves)
+    else:
+        fix = _merge_fix(cluster, old_sets, moves)
+    return replace(fix, advice=f"{fix.advice} {left_behind_text(cluster, volume.id, moves, empties=False)}".rstrip())
 
 
 def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthFix:
@@ -283,7 +287,12 @@ def _merge_fix(cluster: Cluster, old_sets: Sequence[_OldCheckpoints], moves: Seq
 def _move_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
     targets = {move.volume for move in moves if move.volume is not None}
     where = cluster.volumes[targets.pop()].name if len(targets) == 1 else "other volumes"
-    return f"Move the storage of {some_vms(cluster, [move.vm for move in moves])} to {where}"
+    what = "the storage"
+    if len(moves) == 1 and moves[0].only:
+        what = part_names(cluster.vms[moves[0].vm], moves[0].only)
+    elif any(move.only for move in moves):
+        what = "files"
+    return f"Move {what} of {some_vms(cluster, [move.vm for move in moves])} to {where}"
 
 
 def _moves_away(movable: MovableVms, lacking_bytes: int, staying: Collection[VmId]) -> list[MoveStorage] | None:

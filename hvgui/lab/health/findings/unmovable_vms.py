@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.network import VirtualSwitch
-from hvgui.cluster.records.vm_settings import FileUse, LocalFile, MoveType
-from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.records.vm_settings import FOLDER_USES, FileUse, LocalFile, MoveType
+from hvgui.cluster.records.vms import Priority, VirtualMachine, first_virtual_disk
 from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.network.switches import every_switch, lacking_switches, protected_inner_adapters
@@ -63,6 +63,7 @@ from hvgui.requests.findings.unmovable_vms import (
     one_owner,
 )
 from hvgui.requests.health.report import HealthFinding, HealthFix
+from hvgui.requests.migration.moved_parts import part_names
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.network.adapters import SetAdapter
@@ -261,7 +262,15 @@ def _move_file_fix(cluster: Cluster, vm: VirtualMachine, file: LocalFile, next_s
         return HealthFix(
             f"Shut it down, copy {file.path} to a shared volume, and set the new parent (Set-VHD).{next_step}"
         )
-    fix = _move_storage_fix(cluster, vm, f" On the real cluster, its {file.use.value} alone has to move.{next_step}")
+    first = first_virtual_disk(vm)
+    if first is not None and first.volume in cluster.volumes:
+        uses = dict.fromkeys(other.use for other in binding_files(vm) if other.use in FOLDER_USES)
+        request = MoveStorage(vm.id, first.volume, only=tuple(uses))
+        advice = f"Move {part_names(vm, request.only)} to {cluster.volumes[first.volume].name}.{next_step}"
+        fix = offered(cluster, "Move storage", advice, [request])
+        if fix.requests:
+            return fix
+    fix = _move_storage_fix(cluster, vm, next_step)
     if fix.requests:
         return fix
     return HealthFix(f"Move its {file.use.value} to a shared volume.{next_step}")

@@ -45,3 +45,18 @@ def test_parent_is_only_changed_after_agreeing_to_break_its_children(qtbot, tmp_
     page.pressed()
     assert not page.work.is_busy
     assert "disk two.avhd." in page.why_not()
+
+
+def test_middle_disk_is_only_merged_after_agreeing_to_break_those_above_it(qtbot, tmp_path):
+    base, patched, top = (tmp_path / name for name in ("base.vhd", "patched.vhd", "top.vhd"))
+    create_disk(base, VhdType.DYNAMIC, 2**24, None)
+    create_disk(patched, VhdType.DIFFERENCING, None, base)
+    create_disk(top, VhdType.DIFFERENCING, None, patched)
+    page = EditDiskPage()
+    qtbot.addWidget(page)
+    page.file.value = patched
+    page.action.value = "merge-parent"
+    assert "would break the chain of top.vhd" in page.why_not()
+    assert "hvgui vhd reconnect" in page.why_not()
+    page.breaks_children.value = True
+    assert page.why_not() == ""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens, the_vms
@@ -16,17 +17,25 @@ if TYPE_CHECKING:
     from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 
 
+_DISK = frozenset({Kind.DISK})
+
+
+def _vms_or_vm_of_disks(context: CommandContext) -> tuple[VmId, ...] | None:
+    disks = context.chosen(_DISK)
+    return (disks[0].disk[0],) if disks else the_vms(context)
+
+
 COMMANDS = (
     Command(
         "vm.move-storage",
         "Move storage...",
         VM_MENU,
-        VM,
+        VM | _DISK,
         Kind.STORAGE.icon,
-        run=opens("features.storage.move_storage.dialog:move_storage", the_vms, place=OpenMode.BESIDE),
+        run=opens("features.storage.move_storage.dialog:move_storage", _vms_or_vm_of_disks, place=OpenMode.BESIDE),
         objections=objections_to_moving,
         needs=lambda release: release.storage_migrations_per_node > 0,
-        explanation="Moves the files of the VM to another volume while it keeps running.",
+        explanation="Moves all or some files of the VM to another volume while it keeps running.",
     ),
 )
 

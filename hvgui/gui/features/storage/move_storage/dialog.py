@@ -10,7 +10,7 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
-from hvgui.gui.features.storage.move_storage.objections import objections_to_moving
+from hvgui.gui.features.storage.move_storage.objections import can_move_as_a_whole, objections_to_moving
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref
@@ -20,13 +20,16 @@ _FORM_WIDTH = 380
 
 
 def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
-    """Build the dialog that asks where to move the files of some VMs. It leaves out those whose files must stay."""
+    """Build the dialog that asks where to move the files of some VMs. Of several, it leaves out those that can't."""
     movable = []
     for number, vm in enumerate(vms, start=1):
-        if not any(objections_to_moving(context.cluster, vm_ref(vm))):
+        if len(vms) == 1 or can_move_as_a_whole(context.cluster, vm):
             movable.append(vm)
         if number % _VMS_PER_STEP == 0:
             yield None
+    if not movable:
+        # Each has a disk that must stay, so they can only move one at a time.
+        movable = [vm for vm in vms if not any(objections_to_moving(context.cluster, vm_ref(vm)))][:1]
     if not movable:
         return None
     return (yield from dialog_of_job(MoveStorageJob(context.required_bridge, tuple(movable)), context))

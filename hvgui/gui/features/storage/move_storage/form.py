@@ -1,41 +1,72 @@
-"""The form of Move storage: where the files of the selected VMs go."""
+"""The form of Move storage: which files of the selected VMs move, and where they go."""
 
 from __future__ import annotations
 
+import dataclasses
 from collections import Counter
 from collections.abc import Iterator
+
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     made_up_bytes,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.new_files import new_root
-from hvgui.cluster.rules.storage.space_runway import fills_space, stored_in
+from hvgui.cluster.rules.storage.space_runway import disk_in, fills_space
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.move_storage.parts_list import PartsList, part_rows, parts_field
 from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.draft import Alternative, Draft, Ladder
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.space.folder_field import FolderField, own_folder_tip
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import choice
-from hvgui.requests.checks.volume_choice import local_destination, volume_option, volume_options
+from hvgui.requests.checks.volume_choice import (
+    local_destination,
+    other_volumes,
+    volume_option,
+    volume_options,
+    with_storage_loads,
+)
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.moved_parts import VmPart, chosen_part, parts_of
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.migration.volume_evacuation import image_bytes, stored_bytes_by_place
 
 _VMS_PER_STEP = 100
 
 
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class MoveStorageDraft(Draft):
+    """The moves, with the other volumes that have room for them."""
+
+    other_targets: tuple[tuple[VolumeId | None, str], ...] = ()
+
+    def cures(self, cluster: Cluster, question: StandingQuestion) -> Iterator[Ladder | None]:
+        del cluster, question  # Only the place of the files changes any of the answers.
+        moves = [request for request in self.requests if isinstance(request, MoveStorage)]
+        for volume, name in self.other_targets:
+            others = tuple(replace(move, volume=volume, lun=None, folder="") for move in moves)
+            yield [Alternative(Fix(tr("Use {volume}", volume=name), instead=others[0]), others)]
+
+
 class MoveStorageForm(JobForm):
-    """The form of Move storage. If a volume is among the selected objects, it's proposed as the target."""
+    """The form of Move storage. If a volume is among the selected objects, it's proposed as the target.
+
+    If disks are among them, only those are selected to move. Several VMs always move with all their files.
+    """
 
     def __init__(self, context: CommandContext, vms: tuple[VmId, ...]) -> None:
         """Call `build` next."""
@@ -50,7 +81,14 @@ class MoveStorageForm(JobForm):
         self._new_node = choice(
             "storage node", tr("&Virtual machine"), None, nodes, shown=lambda: self._can_change_node
         )
-        self._chooser = VolumeChooser()
+        self._parts = PartsList()
+        if len(vms) == 1:
+            self._parts.offer(part_rows(cluster, first))
+            disks = (ref.disk for ref in context.chosen(frozenset({Kind.DISK})))
+            if slots := [slot for vm, slot in disks if vm == first.id]:
+                self._parts.choose(slots)
+                self._parts.setCurrentRow(parts_of(first).index(slots[0]))
+        self._chooser = VolumeChooser(max_rows=3 if len(vms) == 1 else 5)
         for dropped_on in context.chosen(frozenset({Kind.VOLUME})):
             self._chooser.choose(StoragePlace(VolumeId(dropped_on.number)))
         self._folder = FolderField(
@@ -65,16 +103,43 @@ class MoveStorageForm(JobForm):
     def build(self) -> Iterator[None]:
         """Lay out the fields in steps."""
         place = volume_field("storage place", tr("Move &to, best first"), self._chooser)
+        parts = parts_field(self._parts, shown=lambda: bool(self._parts.rows))
         yield
-        self.add_fields((self._about, place, self._folder, self._new_node))
+        self.add_fields((self._about, parts, place, self._folder, self._new_node))
+
+    def fill_from(self, request: Request) -> None:
+        if not isinstance(request, MoveStorage) or request.vm not in self.cluster.vms:
+            return
+        vm = self.cluster.vms[request.vm]
+        self._parts.choose(request.only or parts_of(vm))
+        self._new_node.value = request.to if request.takes_vm(vm) else None
+        self._chooser.choose(StoragePlace(request.volume, request.lun))
+        self._folder.value = request.folder
+
+    def completed(self, draft: Draft) -> Draft:
+        if not draft.requests:
+            return draft
+        options = other_volumes(self._chooser.options, self._chooser.chosen)
+        targets = tuple((option.place.volume, option.name) for option in options)
+        return MoveStorageDraft(requests=draft.requests, checks=draft.checks, other_targets=targets)
+
+    @property
+    def _only(self) -> tuple[VmPart, ...]:
+        """The selected parts, as a request has them: none if they are the whole VM."""
+        chosen = self._parts.chosen
+        return () if len(chosen) == len(self._parts.rows) else chosen
 
     def rate_choices(self) -> Iterator[None]:
         self._stored_bytes = {}
         self._bytes_by_place = Counter()
+        cluster = self.cluster
+        if len(self._vms) == 1 and self._vms[0] in cluster.vms:
+            self._parts.offer(part_rows(cluster, cluster.vms[self._vms[0]]))
+        only = self._only
         for number, vm in enumerate(self._vms, start=1):
-            if vm in self.cluster.vms:
-                sizes = stored_bytes_by_place(self.cluster, self.cluster.vms[vm])
-                self._stored_bytes[vm] = sum(sizes.values()) + image_bytes(self.cluster, self.cluster.vms[vm])
+            if vm in cluster.vms:
+                sizes = stored_bytes_by_place(cluster, chosen_part(cluster.vms[vm], only))
+                self._stored_bytes[vm] = sum(sizes.values()) + (0 if only else image_bytes(cluster, cluster.vms[vm]))
                 self._bytes_by_place.update(sizes)
             if number % _VMS_PER_STEP == 0:
                 yield
@@ -84,18 +149,20 @@ class MoveStorageForm(JobForm):
         vms = [cluster.vms[vm] for vm in self._vms if vm in cluster.vms]
         if not vms:
             raise ValueError(tr("these virtual machines are no longer in the cluster"))
+        if self._parts.rows and not self._parts.chosen:
+            raise ValueError(tr("select at least one file to move"))
         self._offer_places(cluster, vms)
         self._folder.refresh()  # Another node has other drives.
         place = self._chooser.chosen
         node = self._new_node.value
         if node is None and place.is_local:
             node = vms[0].owner
-        moving = [vm for vm in vms if not _is_all_on(cluster, vm, place)] or vms
+        moving = [vm for vm in vms if not self._is_all_on(vm, place)] or vms
         # Each request is checked alone, and they need their room together.
         needed_bytes = sum(self._stored_bytes.get(vm.id, 0) for vm in moving)
         if len(moving) > 1 and (obstacle := volume_option(cluster, place, needed_bytes).obstacle):
             raise ValueError(tr("{why} Select another location.", why=obstacle))
-        return [MoveStorage(vm.id, place.volume, place.lun, node, self._folder.entered) for vm in moving]
+        return [MoveStorage(vm.id, place.volume, place.lun, node, self._folder.entered, self._only) for vm in moving]
 
     def _default_folder(self) -> str | None:
         vm = self.cluster.vms.get(self._vms[0])
@@ -110,10 +177,12 @@ class MoveStorageForm(JobForm):
         if writer is None:
             writer = vms[0].owner
             # Without another place, the present one stays in the list, so that the check can say so.
-            places = [place for place in places if not all(_is_all_on(cluster, vm, place) for vm in vms)] or places
+            places = [place for place in places if not all(self._is_all_on(vm, place) for vm in vms)] or places
         needed_bytes = sum(self._stored_bytes.values())
-        is_unread = any(source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in vms)
-        is_assumed = any(made_up_bytes(cluster, vm) for vm in vms)
+        only = self._only
+        moved = [chosen_part(vm, only) for vm in vms]
+        is_unread = any(source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in moved)
+        is_assumed = any(made_up_bytes(cluster, vm) for vm in moved)
         local = local_destination(cluster, writer, vms[0])
         writing = [vm for vm in vms if fills_space(vm)]
         options = volume_options(
@@ -123,9 +192,20 @@ class MoveStorageForm(JobForm):
             places=places,
             present_bytes=self._bytes_by_place,
             local=local,
-            planned_in=lambda place: [stored_in(vm, place) for vm in writing],
+            planned_in=lambda place: [_planned_in(vm, only, place) for vm in writing],
         )
+        running = [vm for vm in vms if vm.is_running]
+        options = with_storage_loads(cluster, options, lambda place: [_planned_in(vm, only, place) for vm in running])
         self._chooser.offer(options, may_need_more=is_unread, is_need_assumed=is_assumed)
+
+    def _is_all_on(self, vm: VirtualMachine, place: StoragePlace) -> bool:
+        request = MoveStorage(vm.id, place.volume, place.lun, only=self._only)
+        return not place.is_local and request.is_in_place(self.cluster, vm)
+
+
+def _planned_in(vm: VirtualMachine, only: tuple[VmPart, ...], place: StoragePlace) -> VirtualMachine:
+    disks = (disk_in(disk, place) if not only or disk.slot in only else disk for disk in vm.disks)
+    return replace(vm, disks=tuple(disks))
 
 
 def _about(vms: list[VirtualMachine]) -> str:
@@ -137,11 +217,6 @@ def _about(vms: list[VirtualMachine]) -> str:
         "The virtual machines keep running while their files are copied.",
         vm=vms[0].name,
     )
-
-
-def _is_all_on(cluster: Cluster, vm: VirtualMachine, place: StoragePlace) -> bool:
-    files = (*vm.disks, *all_images_of(cluster, vm))
-    return not place.is_local and not vm.local_files and all(place.holds(cluster, file) for file in files)
 
 
 def _places(cluster: Cluster, *, with_local_disk: bool) -> list[StoragePlace]:

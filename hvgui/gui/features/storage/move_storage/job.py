@@ -8,11 +8,13 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.vms import memory_file_bytes
+from hvgui.cluster.records.vm_settings import FileUse
+from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes
 from hvgui.cluster.results.brief import Brief, Figure, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     has_assumed_file,
+    is_file_size_assumed,
     vms_with_stand_in,
 )
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of, rating_of_share, vm_space
@@ -31,8 +33,11 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.volume_choice import volume_option
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.migration.move_outcomes import notes_on_parts
+from hvgui.requests.migration.moved_parts import part_names
 from hvgui.requests.migration.storage_migration import MoveStorage
-from hvgui.requests.migration.volume_evacuation import image_bytes
+from hvgui.requests.migration.volume_evacuation import stored_bytes_by_place
 
 _MAX_NAMED_PLACES = 3
 
@@ -46,22 +51,27 @@ class MovedBytes(NamedTuple):
     memory: Counter[StoragePlace]
     replaced: Counter[StoragePlace]
     """The part of `arriving` that is there already. It's copied too, and takes its space twice until the end."""
+    staying: Counter[StoragePlace]
+    """What the VMs keep in a place that some of their files leave."""
 
 
 def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
     """Add up the files that are moved."""
-    moved = MovedBytes(Counter(), Counter(), Counter(), Counter(), Counter())
+    moved = MovedBytes(Counter(), Counter(), Counter(), Counter(), Counter(), Counter())
     for move in moves:
-        vm = cluster.vms[move.vm]
+        vm = move.moved_part(cluster, cluster.vms[move.vm])
         target = move.target_place(cluster)
-        sources = places_of(cluster, vm.disks)
-        copied_image_bytes = image_bytes(cluster, vm)
+        sources = list(stored_bytes_by_place(cluster, vm))
+        copied_image_bytes = sum(image.file_bytes for image in move.copied_images(cluster, vm))
         if copied_image_bytes:
             moved.arriving[target] += copied_image_bytes
         for source in sources:
             space = vm_space(cluster, vm, source)
             if source != target:
                 moved.leaving[source] += space.total_bytes
+                if move.only:
+                    whole_bytes = vm_space(cluster, cluster.vms[move.vm], source).total_bytes
+                    moved.staying[source] += whole_bytes - space.total_bytes
                 moved.arriving[target] += space.total_bytes
                 moved.growth[target] += space.growth_bytes
                 moved.memory[target] += space.memory_bytes
@@ -73,7 +83,7 @@ def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
 
 def gathering_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
     """Say that disks which are kept apart will be in one place. Empty if each VM has them in one place already."""
-    spread = [move for move in moves if len(places_of(cluster, cluster.vms[move.vm].disks)) > 1]
+    spread = [move for move in moves if not move.only and len(places_of(cluster, cluster.vms[move.vm].disks)) > 1]
     if not spread:
         return ""
     if len(spread) > 1:
@@ -87,6 +97,14 @@ def gathering_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
         sources=list_names(sources, _MAX_NAMED_PLACES),
         target=spread[0].target_place(cluster).name_in_sentence(cluster),
     )
+
+
+def _subject(vm: VirtualMachine, move: MoveStorage) -> str:
+    """Return the parts that move, to begin a headline. The name of a file keeps its spelling."""
+    if len(move.only) > 1:
+        return tr("The selected files of {vm}", vm=vm.name)
+    names = part_names(vm, move.only)
+    return capitalized(names) if isinstance(move.only[0], FileUse) else names
 
 
 class MoveStorageJob(RequestJob):
@@ -103,13 +121,25 @@ class MoveStorageJob(RequestJob):
         self.moves: list[MoveStorage] = []
         self.moved = moved_bytes(self.cluster, ())
         """The bytes to move, as they were before the moves began."""
+        self.moved_parts: dict[VmId, VirtualMachine] = {}
+        """Each VM with only what moves, as it was before."""
         self._gathering = ""
+        self._notes: tuple[str, ...] = ()
+        self._part_names = ""
 
     def prepare_for(self, draft: Draft) -> None:
         wanted = [move for move in draft.wanted if isinstance(move, MoveStorage)]
         self.moves = [move for move in wanted if move.vm in self.cluster.vms]
         self.moved = moved_bytes(self.cluster, self.moves)
-        self._gathering = gathering_text(self.cluster, self.moves)
+        cluster = self.cluster
+        self.moved_parts = {move.vm: move.moved_part(cluster, cluster.vms[move.vm]) for move in self.moves}
+        self._gathering = gathering_text(cluster, self.moves)
+        self._notes = ()
+        self._part_names = ""
+        if len(self.moves) == 1 and self.moves[0].only:
+            self._part_names = _subject(cluster.vms[self.moves[0].vm], self.moves[0])
+        if draft.requests:  # A move that is refused may have no place to go to.
+            self._notes = tuple(notes_on_parts(cluster, self.moves))
 
     @property
     def targets(self) -> list[StoragePlace]:
@@ -127,12 +157,15 @@ class MoveStorageJob(RequestJob):
         """Return the size of the memory files that have yet to get there. They aren't copied, but created."""
         cluster = self.cluster
         moves = (move for move in self.moves if move.target_place(cluster) == target)
-        vms = (cluster.vms[move.vm] for move in moves if move.vm in cluster.vms)
+        with_memory = (move for move in moves if not move.only or FileUse.CONFIGURATION in move.only)
+        vms = (cluster.vms[move.vm] for move in with_memory if move.vm in cluster.vms)
         return sum(memory_file_bytes(cluster.profile, vm) - vm_space(cluster, vm, target).memory_bytes for vm in vms)
 
     @property
     def _has_assumed_file(self) -> bool:
-        return has_assumed_file(self.cluster, self._moved_vms)
+        if not has_assumed_file(self.cluster, self._moved_vms):
+            return False
+        return any(is_file_size_assumed(self.cluster, disk) for vm in self.moved_parts.values() for disk in vm.disks)
 
     @property
     def _moved_vms(self) -> set[VmId]:
@@ -165,6 +198,10 @@ class MoveStorageJob(RequestJob):
         return SpaceChange(self.moved.arriving[place], is_booked=is_booked, late_bytes=late_bytes)
 
     def promise(self) -> str:
+        if self._part_names:
+            count = len(self.moves[0].only)
+            one, several = "{files} moves to {places}", "{files} move to {places}"
+            return counted(count, one, several, files=self._part_names, places=self._target_names())
         return counted(
             len(self.moves),
             "Files move to {places}",
@@ -176,11 +213,16 @@ class MoveStorageJob(RequestJob):
         yield from time_figures(self)
         yield from copy_figures(self, self._copied_bytes, is_assumed=self._has_assumed_file)
         has_assumed_memory = not vms_with_stand_in(self.cluster, Input.VM_MEMORY).isdisjoint(self._moved_vms)
-        is_assumed = self._has_assumed_file or has_assumed_memory
+        is_assumed = self._has_assumed_file or (has_assumed_memory and bool(self.moved.memory.total()))
         for place in self.targets[:1]:
             yield from space_figures(self.cluster, place, self._change_of(place), is_assumed=is_assumed)
 
+    def notes(self) -> tuple[str, ...]:
+        return self._notes if len(self.moves) == 1 else ()
+
     def reasons(self) -> Iterator[str]:
+        if len(self.moves) > 1:  # Their headline leaves room for one sentence.
+            yield from self._notes
         if replaced_bytes := self.moved.replaced.total():
             size = marked(format_bytes(replaced_bytes), self._has_assumed_file)
             yield tr("The {size} that are already there are copied too.", size=size)
@@ -206,11 +248,15 @@ class MoveStorageJob(RequestJob):
             switching = tr("Once both copies are the same")
             if memory_bytes := self.moved.memory.total():
                 switching = tr("Adds {size} for memory, without copying", size=format_bytes(memory_bytes))
-            yield tr("Copy the disks"), tr("New writes go to both places")
+            has_disks = any(vm.disks for vm in self.moved_parts.values())
+            yield tr("Copy the disks" if has_disks else "Copy the files"), tr("New writes go to both places")
             yield tr("Switch over"), switching
             yield tr("Delete the old files"), tr("Only then is their space free")
 
     def result(self) -> Brief:
+        if self._part_names:
+            count = len(self.moves[0].only)
+            return Brief(counted(count, "{files} was moved", "{files} were moved", files=self._part_names), Rating.GOOD)
         sentence = counted(
             len(self.parts),
             "The files of {vm} were moved",

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     made_up_bytes,
 )
@@ -18,6 +22,7 @@ from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.dialogs.form import JobForm
+from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
@@ -26,8 +31,12 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.requests.checks.volume_choice import volume_options
+from hvgui.requests.migration.move_outcomes import left_behind_text, vms_with_files_on
+from hvgui.requests.migration.moved_parts import VmPart, part_names
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.migration.volume_evacuation import (
+    is_to_be_emptied,
+    leaving_parts,
     propose_relief,
     sizes_on,
     spare_bytes,
@@ -55,7 +64,7 @@ class MoveOffProposal(NamedTuple):
 def propose(cluster: Cluster, volume: Volume) -> MoveOffProposal:
     """Return the VMs that should leave a volume, among all that could."""
     vms, about = _proposed_vms(cluster, volume)
-    return MoveOffProposal(volume, vms, about, _vm_rows(cluster, volume.id, vms))
+    return MoveOffProposal(volume, vms, about, _vm_rows(cluster, volume, vms))
 
 
 class MoveOffForm(JobForm):
@@ -74,7 +83,7 @@ class MoveOffForm(JobForm):
 
     def _rows_of(self, cluster: Cluster, proposal: MoveOffProposal) -> tuple[QWidget, ...]:
         self._proposal = proposal
-        self._listed_vms = cluster.vms_on_volume(proposal.volume.id)
+        self._listed_vms = vms_with_files_on(cluster, proposal.volume.id)
         titles = (tr("Virtual machine"), tr("Takes"), tr("Notes"))
         self._selection = row_checks("vms to move", tr("Virtual machines to move"), titles, proposal.rows, proposal.vms)
         self._selection.control.setMinimumHeight(_LIST_HEIGHT)
@@ -87,36 +96,53 @@ class MoveOffForm(JobForm):
         if volume is None:
             return
         was_busy = any(row.reason for row in self._proposal.rows.values())
-        if was_busy or cluster.vms_on_volume(volume.id) != self._listed_vms:
+        if was_busy or vms_with_files_on(cluster, volume.id) != self._listed_vms:
             self.replace_fields(self._rows_of(cluster, propose(cluster, volume)))
 
     def requests(self) -> list[MoveStorage]:
         cluster = self.cluster
         volume = self._proposal.volume
-        stored_here = set(cluster.vms_on_volume(volume.id))
+        stored_here = set(vms_with_files_on(cluster, volume.id))
         vms = [vm for vm in self._selection.value if vm in stored_here]
         if not vms and not self._proposal.vms:
             raise ValueError(_why_nothing_moves(cluster, volume, self._proposal.rows))
         if not vms:
             raise ValueError(tr("select at least one virtual machine"))
+        parts = {vm: _leaving_parts(cluster, cluster.vms[vm], cluster.volumes[volume.id]) for vm in vms}
         if self._target.value in cluster.volumes:
-            return list(spread_moves(cluster, vms, [self._target.value]))
-        return list(spread_moves(cluster, vms, spare_bytes_by_volume(cluster, besides=volume.id)))
+            return list(spread_moves(cluster, parts, [self._target.value]))
+        return list(spread_moves(cluster, parts, spare_bytes_by_volume(cluster, besides=volume.id)))
+
+    def completed(self, draft: Draft) -> Draft:
+        cluster = self.cluster
+        volume = cluster.volumes.get(self._proposal.volume.id)
+        moves = [request for request in draft.requests if isinstance(request, MoveStorage)]
+        if volume is None or not moves:
+            return draft
+        # Whoever clears a proposed VM knows that the volume won't be empty.
+        empties = is_to_be_emptied(cluster, volume) and set(self._proposal.vms) <= {move.vm for move in moves}
+        text = left_behind_text(cluster, volume.id, moves, empties=empties)
+        return replace(draft, remarks=(Remark(Rating.WARNING, text),)) if text else draft
+
+
+def _leaving_parts(cluster: Cluster, vm: VirtualMachine, volume: Volume) -> tuple[VmPart, ...]:
+    return leaving_parts(cluster, vm, volume.id, empties=is_to_be_emptied(cluster, volume))
 
 
 def _proposed_vms(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], str]:
     """Return the VMs that relieve a full volume or empty another one, and the sentences that say so."""
     wanted_bytes = -spare_bytes(cluster, volume)
-    if wanted_bytes > 0:
+    empties = is_to_be_emptied(cluster, volume)
+    if not empties:
         about = tr("{volume} needs {size} more free space.", volume=volume.name, size=format_bytes(wanted_bytes))
     else:
         wanted_bytes = sum(sizes_on(cluster, volume.id).values())
         about = tr("To empty {volume}, all VMs that fit elsewhere are selected.", volume=volume.name)
-    proposal = propose_relief(cluster, volume.id, wanted_bytes, MAX_PROPOSED)
+    proposal = propose_relief(cluster, volume.id, wanted_bytes, MAX_PROPOSED, empties=empties)
     sentences = [about, tr("VMs keep running while their files are copied.")]
-    if proposal.lacking_bytes and len(proposal.moves) == MAX_PROPOSED:
+    if (proposal.lacking_bytes or empties) and len(proposal.moves) == MAX_PROPOSED:
         sentences.append(tr("Up to {count} are proposed at a time. Repeat this for the rest.", count=MAX_PROPOSED))
-    if len(cluster.vms_on_volume(volume.id)) > _MAX_LISTED:
+    if len(vms_with_files_on(cluster, volume.id)) > _MAX_LISTED:
         sentences.append(tr("The {count} largest are listed. The Files tab has all.", count=_MAX_LISTED))
     return tuple(move.vm for move in proposal.moves), " ".join(sentences)
 
@@ -126,27 +152,36 @@ def _why_nothing_moves(cluster: Cluster, volume: Volume, rows: dict[VmId, Listed
     if not movable:
         return tr("none of the VMs can move now. Extend {volume} instead", volume=volume.name)
     smallest = movable[-1]
-    for option in volume_options(cluster, stored_bytes(cluster, smallest), smallest.owner):
+    needed_bytes = stored_bytes(cluster, smallest, _leaving_parts(cluster, smallest, volume))
+    for option in volume_options(cluster, needed_bytes, smallest.owner):
         if option.place.volume != volume.id and option.concern and not option.obstacle:
             template = "the files of {vm} fit elsewhere, but {concern} Add storage, or extend {volume}"
             return tr(template, vm=smallest.name, concern=option.concern, volume=volume.name)
     return tr("no other volume is known to have space to spare. Add storage, or extend {volume}", volume=volume.name)
 
 
-def _vm_rows(cluster: Cluster, volume: VolumeId, proposed: tuple[VmId, ...]) -> dict[VmId, ListedRow]:
+def _vm_rows(cluster: Cluster, volume: Volume, proposed: tuple[VmId, ...]) -> dict[VmId, ListedRow]:
     """The proposed VMs come first, and then the others by size."""
-    sizes = sizes_on(cluster, volume)
+    sizes = sizes_on(cluster, volume.id)
     rows = {}
     for vm_id in dict.fromkeys((*proposed, *list(sizes)[:_MAX_LISTED])):
         vm = cluster.vms[vm_id]
-        reason = note = why_files_stay(cluster, vm)
-        if not reason and any(disk.volume != volume for disk in vm.disks):
-            note = tr("Moves all disks")
-        size = tr("Not read")
+        reason = why_files_stay(cluster, vm, volume.id)
+        note = reason or _what_moves(cluster, vm, volume)
+        size = tr("Not read") if any(disk.volume == volume.id for disk in vm.disks) else ""
         if sizes[vm_id]:
             size = marked(format_bytes(sizes[vm_id]), made_up_bytes(cluster, vm) > 0)
         rows[vm_id] = ListedRow((vm_label(cluster, vm), size, note), reason, look_of(cluster, vm_ref(vm_id)).drawing)
     return rows
+
+
+def _what_moves(cluster: Cluster, vm: VirtualMachine, volume: Volume) -> str:
+    """Return a note on a VM that also has files elsewhere."""
+    if only := _leaving_parts(cluster, vm, volume):
+        return tr("Only {files}", files=part_names(vm, only)) if len(only) == 1 else tr("Only its files here")
+    if any(disk.volume != volume.id for disk in vm.disks):
+        return tr("Moves all disks")
+    return ""
 
 
 def _targets(cluster: Cluster, source: VolumeId) -> list[Choice[VolumeId | None]]:

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
@@ -76,7 +77,8 @@ class MovePicture(QWidget):
         if job.phase.is_over:
             return [_PlaceRow(source, 0, NO_CHANGE, self._vms())]
         more_bytes = -leaving_bytes[source] if job.phase is JobPhase.DRAFTING else 0
-        return [_PlaceRow(source, more_bytes, SpaceChange(is_leaving=True, caption=self._memory_text()), self._vms())]
+        change = SpaceChange(is_leaving=True, staying_bytes=job.moved.staying[source], caption=self._memory_text())
+        return [_PlaceRow(source, more_bytes, change, self._vms())]
 
     def _memory_text(self) -> str:
         """Return why the bars show more than there is to copy."""
@@ -123,17 +125,18 @@ class MovePicture(QWidget):
     def _made_up_bytes(self, vms: list[VmId], target: StoragePlace) -> int:
         """Return how much of what arrives is a stand-in."""
         cluster = self._job.cluster
-        records = [cluster.vms[vm] for vm in vms if vm in cluster.vms]
+        records = self._moved_parts(vms)
         size_bytes = sum(disk.file_bytes for vm in records for disk in vm.disks if is_file_size_assumed(cluster, disk))
         if any(rests_on_stand_in(cluster, vm, Input.VM_MEMORY) for vm in records):
             size_bytes += self._job.moved.memory[target]
         return size_bytes
 
     def _has_unread_files(self, vms: list[VmId]) -> bool:
+        return any(source_of(self._job.cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in self._moved_parts(vms))
+
+    def _moved_parts(self, vms: list[VmId]) -> list[VirtualMachine]:
         cluster = self._job.cluster
-        return any(
-            source_of(cluster, RecordFact.FILE_SIZES, cluster.vms[vm]).is_guess for vm in vms if vm in cluster.vms
-        )
+        return [self._job.moved_parts.get(vm, cluster.vms[vm]) for vm in vms if vm in cluster.vms]
 
     def _vms(self) -> list[VmId]:
         return [move.vm for move in self._job.moves] or list(self._job.vms)

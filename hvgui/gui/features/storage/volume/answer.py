@@ -117,7 +117,7 @@ def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) ->
         rating = rating_of_space(space.size.used_share, runway.days)
     elif past_use_of(cluster, volume).trend is not None or space.growth_bytes > room_bytes:
         outlook = tr("At its present growth, that lasts for years.")
-    elif not cluster.vms_on_volume(volume.id):
+    elif not StoragePlace(volume.id).vms_in(cluster):
         outlook = tr("No VM is stored on it yet.")
     else:
         outlook = tr("That's enough for all its disks to grow to their full size.")
