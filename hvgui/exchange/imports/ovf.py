@@ -71,6 +71,7 @@ _MAX_MB_OF_MEMORY = 2**28
 
 MAX_SYSTEMS = 100
 _MAX_ITEMS = 1_000
+_MAX_PARENTS = 50
 _ITEMS = ("item", "storageitem", "ethernetportitem")
 _PROPERTY = re.compile(r"\$\{([^{}]{1,200})\}")
 _INTEGER = re.compile(r"\s*([+-]?[0-9]{1,18})(?:\.0*)?\s*")
@@ -110,9 +111,13 @@ def read_ovf_vms(file: Path, root: Element, *, archive: bool = False) -> list[Fo
     return _with_unused_disk_warning(machines, envelope)
 
 
+def _parent_keys(envelope: Envelope) -> set[str]:
+    return {attribute_text(disk, "parentRef") for disk in envelope.disks.values()}
+
+
 def _with_unused_disk_warning(machines: list[FoundVm], envelope: Envelope) -> list[FoundVm]:
     """Report unattached disks in the notes of the first VM. Parent disks don't need a drive."""
-    parent_keys = {attribute_text(disk, "parentRef") for disk in envelope.disks.values()}
+    parent_keys = _parent_keys(envelope)
     unused = [key for key in envelope.disks if key not in envelope.named and key not in parent_keys]
     if not machines or not unused or any(problem.code == "no-drives" for problem in machines[0].problems):
         return machines
@@ -303,7 +308,9 @@ class _SystemReader:
         if not drives and len(self._envelope.systems()) == 1 and self._envelope.disks:
             text = f"The file doesn't attach any of its disks to {self._name}."
             self._notes.doubt("no-drives", text, "All disks were attached in the order listed in the file.")
-            drives = [(None, self._disks.entry(key)) for key in list(self._envelope.disks)[:64]]
+            parent_keys = _parent_keys(self._envelope)
+            keys = [key for key in self._envelope.disks if key not in parent_keys] or list(self._envelope.disks)
+            drives = [(None, self._disks.entry(key)) for key in keys[:64]]
         for drive, referenced in drives:
             if referenced.href.lower().endswith(".iso"):
                 continue
@@ -574,17 +581,40 @@ class OvfDisks:
             controller_location=slot[2],
         )
         real = self._read_file(meant.href, f"{label} of {name}", notes) if meant.href else None
+        # A differencing file names its parents itself, and they were read with it.
+        parent_bytes = 0 if real is not None and real.parents else self._parent_bytes(meant, label, name, notes)
         if real is not None:
-            return _with_real_file(disk, real), _found_disk(disk, real)
+            return _with_real_file(disk, real, parent_bytes), _found_disk(disk, real)
         if size is None:
             notes.doubt(
                 "no-size", f"The size of {label} of {name} isn't specified{why}.", "A size of 127 GB was assumed."
             )
         kind = DiskKind.DYNAMIC if meant.is_empty else None
-        populated = min(disk.size_bytes, self._populated_bytes(meant))
+        populated = min(disk.size_bytes, self._populated_bytes(meant) + parent_bytes)
         is_unread = bool(meant.href) and meant.href not in self._missing_hrefs
         found_disk = FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes, is_unread=is_unread)
         return replace(disk, file_bytes=populated), found_disk
+
+    def _parent_bytes(self, child: ReferencedDisk, label: str, name: str, notes: ImportNotes) -> int:
+        """Return the data in the disks that a disk builds on. They become part of it, and the notes say so."""
+        labels_by_key: dict[str, str] = {}
+        total_bytes = 0
+        upper = child
+        while upper.told is not None and (key := attribute_text(upper.told, "parentRef")):
+            is_endless = key == child.key or key in labels_by_key or len(labels_by_key) == _MAX_PARENTS
+            if is_endless or key not in self._envelope.disks:
+                why = "whose chain of parents doesn't end" if is_endless else "which the file doesn't list"
+                text = f"{label} of {name} builds on the disk {one_line(key)[:60]}, {why}."
+                notes.doubt("missing-parent", text, "The data of that disk isn't counted.")
+                break
+            upper = self.entry(key)
+            labels_by_key[key] = one_line(short_file_name(upper.href) if upper.href else f"disk {key}")[:100]
+            real = self._read_file(upper.href, f"{labels_by_key[key]} of {name}", notes) if upper.href else None
+            total_bytes += self._populated_bytes(upper) if real is None else real.file_bytes
+        if labels_by_key:
+            parents = list_names(list(labels_by_key.values()))
+            notes.assume(f"{name}: {label} builds on {parents}. They're imported as one disk, with the data of all.")
+        return total_bytes
 
     def _capacity(self, entry: Element | None) -> tuple[int | None, str]:
         """Return a disk's size, or the reason why it is unknown. oVirt writes it in GB, as `size`."""
@@ -650,9 +680,9 @@ def _found_disk(disk: VirtualDisk, real: RealDisk) -> FoundDisk:
     return FoundDisk(disk.path.lower(), disk.name, str(real.path), real.kind, real.size_bytes, real.file_bytes)
 
 
-def _with_real_file(disk: VirtualDisk, real: RealDisk) -> VirtualDisk:
+def _with_real_file(disk: VirtualDisk, real: RealDisk, parent_bytes: int) -> VirtualDisk:
     kind = DiskKind.FIXED if real.kind is DiskKind.FIXED else DiskKind.DYNAMIC
-    size = min(real.all_bytes, 2 * real.size_bytes)
+    size = min(real.all_bytes + parent_bytes, 2 * real.size_bytes)
     return replace(disk, size_bytes=real.size_bytes, kind=kind, file_bytes=size, origin=f"vhd {real.unique_id}")
 
 

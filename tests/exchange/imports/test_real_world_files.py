@@ -256,6 +256,44 @@ def test_skipped_items_are_reported(tmp_path: Path) -> None:
     ]
 
 
+def _on_parents(folder: Path, parents: dict[str, str], *drives: str) -> FoundVm:
+    """A VM whose disks have 1 GB of data each, and these parents."""
+    entries = [
+        f'ovf:diskId="{key}" ovf:capacity="{10 * GIB}" ovf:populatedSize="{GIB}" ovf:parentRef="{parent}"'
+        for key, parent in parents.items()
+    ]
+    (one,) = read(folder, envelope(system_of(*drives), disks(*entries)))
+    return one
+
+
+@pytest.mark.parametrize("drives", [[item(17, InstanceID=1, HostResource="ovf:/disk/top")], []], ids=["drive", "none"])
+def test_disk_has_the_data_of_its_parents(tmp_path: Path, drives: list[str]) -> None:
+    one = _on_parents(tmp_path, {"base": "", "middle": "base", "top": "middle"}, *drives)
+    assert [disk.file_bytes for disk in one.machine.disks] == [3 * GIB]
+    assert "disk top builds on disk middle and disk base" in " ".join(one.assumed)
+
+
+@pytest.mark.parametrize(("parent", "words"), [("gone", "which the file doesn't list"), ("top", "doesn't end")])
+def test_parent_that_cannot_be_found_is_reported(tmp_path: Path, parent: str, words: str) -> None:
+    one = _on_parents(tmp_path, {"middle": parent, "top": "middle"}, item(17, HostResource="ovf:/disk/top"))
+    assert [disk.file_bytes for disk in one.machine.disks] == [2 * GIB]
+    assert [words in problem.message for problem in one.problems] == [True]
+
+
+def test_file_of_a_parent_is_read_or_reported_as_missing(tmp_path: Path) -> None:
+    files = "".join(f'<ovf:File ovf:id="{key}" ovf:href="{key}.vhd"/>' for key in ("base", "top"))
+    entries = ['ovf:diskId="b" ovf:fileRef="base"', 'ovf:diskId="t" ovf:fileRef="top" ovf:parentRef="b"']
+    top = f"<ovf:References>{files}</ovf:References>{disks(*entries)}"
+    text = envelope(system_of(item(17, HostResource="ovf:/disk/t")), top)
+    create_disk(tmp_path / "top.vhd", VhdType.DYNAMIC, 8 * MIB)
+    (alone,) = read(tmp_path, text)
+    assert "base.vhd of VM1 is missing" in str(alone.problems)
+
+    create_disk(tmp_path / "base.vhd", VhdType.FIXED, 8 * MIB)
+    (whole,) = read(tmp_path, text)
+    assert whole.machine.disks[0].file_bytes == sum(file.stat().st_size for file in tmp_path.glob("*.vhd"))
+
+
 def test_a_collection_of_systems_that_share_a_disk(tmp_path: Path) -> None:
     drive = item(17, InstanceID=1, HostResource="ovf:/disk/d1")
     inner = system_of(drive, name="A") + system_of(drive, drive, name="B")
