@@ -19,8 +19,10 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
@@ -49,7 +51,7 @@ from tests.harness.request_cases.import_labs import EXPORT_FOLDER, NEW_ID, put_e
 from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
 from tests.harness.window.live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, pause, right_click
 from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
-from tests.harness.window.user_actions import label_text, press, run_command, select_object, visible_widget
+from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 IMPORT = "Import with new ID..."
@@ -267,14 +269,16 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     assert form.volumes.chosen_option.name == "Volume1", "the disabled list shows where the files go"
     assert [(request.copies, request.machine.guid) for request in form.plan.requests] == [(True, before.guid)]
     qtbot.keyClick(types, Qt.Key.Key_Down)
-    _says(qtbot, dialog, "No files are copied.")
+    _says(qtbot, dialog, "No files are copied. The lab adds them to the used space of Volume1.")
     qtbot.waitUntil(lambda: dialog.windowTitle() == "Register in place")
     assert form.copy_in_place.isHidden()
-    assert dialog.answer.brief.figures_text == "< 1 s in all"
+    time, space = dialog.answer.brief.figures
+    assert (time.value, space.label) == ("< 1 s", "space left")
     assert not any(field.isEnabled() for field in (form.name, form.count, form.generalised))
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
     back = _named(app, "VM00")
+    assert space.value == format_bytes(known_room(cluster_of(app), StoragePlace(back.disks[0].volume)))
     assert (back.guid, back.adapters, sid_of(back)) == (before.guid, before.adapters, sid_of(before))
     assert dialog.windowTitle() == "Register in place"
 

@@ -144,13 +144,14 @@ def _memory_left_behind(job: ImportJob) -> str:
 def _sizes(job: ImportJob) -> Iterator[Figure]:
     """Yield what is copied, and the space that is left afterward."""
     place = job.place
-    if place is None or job.draft.plan.choices.in_place:
+    if place is None:
         return
     change = space_change(job, place)
     originals = job.draft.plan.cloned_vms
     is_assumed = has_assumed_file(job.cluster, originals)
     size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
-    yield from copy_figures(job, size_bytes, is_assumed=is_assumed, is_minimum=change.is_minimum)
+    if not job.draft.plan.choices.in_place:
+        yield from copy_figures(job, size_bytes, is_assumed=is_assumed, is_minimum=change.is_minimum)
     if len(_places_of_copies(job)) > 1:
         return  # One figure can't tell what each of them has left.
     has_assumed_memory = any(
@@ -160,11 +161,12 @@ def _sizes(job: ImportJob) -> Iterator[Figure]:
 
 
 def _where_files_go(job: ImportJob) -> str:
-    if job.draft.plan.choices.in_place:
-        return tr("No files are copied.")
     places = _places_text(job)
     if not places:
         return ""
+    if job.draft.plan.choices.in_place:
+        # The lab can't know where the export is in the cluster, or whether the used space includes it already.
+        return tr("No files are copied. The lab adds them to the used space of {places}.", places=places)
     template = "The files are on {places}." if job.phase is JobPhase.DONE else "The files go to {places}."
     return tr(template, places=places)
 
