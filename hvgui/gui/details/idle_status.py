@@ -73,6 +73,17 @@ class IdleStatus(QObject):
             self._failures = _of_events(self._view)
         return self._failures if self._failures.tone is Rating.BAD else None
 
+    def worse_than(self, state: Status, ref: Ref) -> Status | None:
+        """Return a critical finding on a volume or LUN that an amber state, such as redirected access, would hide."""
+        is_lasting = state.job is None and state.result_ns is None
+        if ref.kind not in (Kind.VOLUME, Kind.LUN) or state.tone is not Rating.WARNING or not is_lasting:
+            return None
+        finding = self._volume.of(ref)
+        if finding.tone is not Rating.BAD or not finding.actions:
+            return None
+        of_state = (replace(action, is_main=False) for action in state.actions)
+        return replace(finding, text=joined(finding.text, state.words), actions=(*finding.actions, *of_state))
+
     def stop(self) -> None:
         """Stop calculating, because the line has something else to say."""
         self.forecast.stop()

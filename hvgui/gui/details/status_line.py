@@ -251,6 +251,7 @@ class StatusLine(QFrame):
             status = self.calm.of_failures() or status
         elif status is not None:
             self.calm.stop()
+            status = with_offered_actions(view, self.calm.worse_than(status, self._ref) or status)
         elif (calm := self.calm.of(self._ref)) is not None:
             status = with_offered_actions(view, calm)
         if status != self.status:

@@ -77,7 +77,9 @@ def test_every_kind_of_object_has_a_header(window: MainWindow, page: ObjectPage)
         _reveal(window, ref)
         assert _text(page, "header name")
         assert _text(page, "header line")
-        assert len(page.header.commands.buttons) == len(BUTTONS.get(kind, ()))
+        # This LUN is in use, so it can't be added to Cluster Shared Volumes.
+        left_out = 1 if kind is Kind.LUN else 0
+        assert len(page.header.commands.buttons) == len(BUTTONS.get(kind, ())) - left_out
 
 
 @pytest.mark.thorough

@@ -12,7 +12,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QLabel, QMenu
 
-from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VolumeState
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VolumeState
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
@@ -29,6 +29,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailPath, FailSan
+from hvgui.requests.storage.shared_volumes import TurnOnRedirectedAccess
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.clusters.space_labs import cluster_with, guest_of
@@ -148,6 +149,32 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user
     user.until(lambda: "Resume" in _status(user).actions[0].title)
     user.clicks("status fix finding")
     user.until(lambda: user.cluster.vms[0].is_running)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("gigabytes", "rating"), [(100, Rating.WARNING), (1010, Rating.BAD)])
+def test_redirected_access_does_not_hide_a_full_volume(user_of, gigabytes, rating):
+    user = user_of(cluster_with(guest_of(0, gigabytes)).record())
+    looks_at_volume(user, VOLUME1)
+    user.bridge.submit(TurnOnRedirectedAccess(VOLUME1))
+    user.skips_until(lambda: user.cluster.volumes[VOLUME1].state is VolumeState.REDIRECTED)
+    user.reads(lambda: _status(user).words, "through its coordinator")
+    user.until(lambda: _status(user).rating is rating)
+    assert ("% full" in _status(user).words) == (rating is Rating.BAD)
+    assert _status(user).actions[-1].title == "Change access..."
+
+
+@pytest.mark.thorough
+def test_only_available_storage_can_be_added_from_its_header(user_of):
+    cluster = cluster_with()
+    cluster.put(replace(cluster.luns[SPARE], use=LunUse.WITNESS))
+    user = user_of(cluster.record())
+    header = user.app.window.panes.page.header
+    for lun in user.cluster.luns.values():
+        select_object(user.app, Ref(Kind.LUN, lun.id))
+        commands = [button.command for button in header.commands.buttons]
+        assert ("csv.add" in commands) == (lun.use is LunUse.AVAILABLE), lun.name
+    assert {lun.use for lun in user.cluster.luns.values()} >= {LunUse.AVAILABLE, LunUse.WITNESS}
 
 
 @pytest.mark.thorough

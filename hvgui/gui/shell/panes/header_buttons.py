@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.gui.model.objects import Kind
+from hvgui.cluster.values.ids import LunId
+from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 
 if TYPE_CHECKING:
@@ -33,6 +35,7 @@ def _either(first: tuple[str, str], second: tuple[str, str]) -> HeaderButton:
 _EXPORT_LIST = _button("view.export-list", "Export list")
 _READ_AGAIN = _button("file.read-again", "Read again", goes_last=True)
 _FAIL_OR_RESTORE = _either(("failure.simulate", "Simulate failure"), ("failure.restore", "Restore"))
+_ADD_AS_VOLUME = _button("csv.add", "Add to Cluster Shared Volumes")
 BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     Kind.VM: (
         _button("vm.live-migrate-ask", "Live migrate"),
@@ -91,7 +94,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("pool.settings", "Settings", goes_last=True),
     ),
     Kind.LUN: (
-        _button("csv.add", "Add to Cluster Shared Volumes"),
+        _ADD_AS_VOLUME,
         _FAIL_OR_RESTORE,
         _button("lun.settings", "Settings", goes_last=True),
     ),
@@ -121,7 +124,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
 _WITH_POOL = {
     Kind.STORAGE: (_button("pool.new-volume", "New volume"), _EXPORT_LIST),
     Kind.VOLUMES: (_button("pool.new-volume", "New volume"), _EXPORT_LIST),
-    Kind.LUN: (_button("csv.add", "Add to Cluster Shared Volumes"),),
+    Kind.LUN: (_ADD_AS_VOLUME,),
 }
 """The buttons that differ on a cluster with Storage Spaces Direct."""
 _READ_CLUSTER = (
@@ -157,16 +160,19 @@ _OF_HOST = {
 """The buttons that differ on a standalone host, in a lab and followed."""
 
 
-def buttons_of(cluster_view: ClusterView, kind: Kind, *, are_several_vms: bool = False) -> tuple[HeaderButton, ...]:
+def buttons_of(cluster_view: ClusterView, ref: Ref, *, are_several_vms: bool = False) -> tuple[HeaderButton, ...]:
     """Return the buttons for an object of a lab or of a followed cluster."""
     bridge = cluster_view.bridge
-    buttons = SEVERAL_VMS if are_several_vms else _buttons_of_one(cluster_view, kind)
+    buttons = SEVERAL_VMS if are_several_vms else _buttons_of_one(cluster_view, ref.kind)
     offered = [] if bridge.following is None else [_REHEARSE]
     for button in buttons:
         command = BY_ID[button.commands[0]]
         lacks_cluster = command.needs_cluster and cluster_view.cluster.is_standalone
         is_never_read = button is _READ_AGAIN and bridge.following is None and not is_imported(cluster_view.cluster)
-        if not lacks_cluster and not is_never_read and not command.why_withheld(bridge):
+        is_in_use = (
+            button is _ADD_AS_VOLUME and cluster_view.cluster.luns[LunId(ref.number)].use is not LunUse.AVAILABLE
+        )
+        if not (lacks_cluster or is_never_read or is_in_use or command.why_withheld(bridge)):
             offered.append(button)
     return tuple(offered)
 

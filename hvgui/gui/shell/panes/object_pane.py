@@ -294,7 +294,7 @@ class ObjectHeader(QWidget):
         self._icon.show_tone(tint, drawing)
         self._name.show_message(cell_text(cluster_view, ref, 0))
         self._show_state_line(state_line(cluster_view, ref))
-        self.commands.show_buttons(buttons_of(cluster_view, ref.kind))
+        self.commands.show_buttons(buttons_of(cluster_view, ref))
         self._make_room((ref,))
 
     def show_many(self, cluster_view: ClusterView, refs: tuple[Ref, ...]) -> None:
@@ -309,7 +309,7 @@ class ObjectHeader(QWidget):
             self._name.show_message(counted(len(refs), "{count} object", "{count} objects"))
             line = tr("The details below are for {name}.", name=cell_text(cluster_view, refs[0], 0))
         self._show_state_line(StateLine(line))
-        self.commands.show_buttons(buttons_of(cluster_view, refs[0].kind, are_several_vms=are_vms))
+        self.commands.show_buttons(buttons_of(cluster_view, refs[0], are_several_vms=are_vms))
         self._make_room(refs)
 
     def redraw(self) -> None:
