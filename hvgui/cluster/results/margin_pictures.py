@@ -61,7 +61,7 @@ class SpacePicture(msgspec.Struct, frozen=True, gc=False):
     without_job: tuple[Point, ...]
     """Empty: the job creates the place."""
     full_days: float | None
-    """When it's full with the job. None: not in the foreseeable time."""
+    """When the place is full with the job. None: not in the foreseeable time."""
     knows_all_growth: bool = True
     """False for a real place without a history. Its curves only have what is known, and may be just one point."""
 

@@ -95,7 +95,7 @@ class PeakLoad:
 
     @property
     def rests_on_division(self) -> bool:
-        """Whether it only reaches its limit with the guests that have disks elsewhere too."""
+        """Whether the load only reaches its limit with the guests that have disks elsewhere too."""
         if not self.has_divided_load:
             return False
         undivided = [demand for demand in self._known if not demand.is_divided]

@@ -56,7 +56,7 @@ class FailureMargin(NamedTuple):
     """What the failure of one node or one site leaves down."""
 
     verdict: FailureVerdict
-    """It may lack its price. `Margins.with_price` adds that."""
+    """The answer may lack its price. `Margins.with_price` adds that."""
     loss: LossResult
     figure: float = 0.0
     """The number of VMs that stay down, `OVERLOADED_AFTER_FAILURE` or `EVERYTHING_STOPS`. 0 if that isn't known."""
