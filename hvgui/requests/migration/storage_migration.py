@@ -267,7 +267,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             )
         elif refusals := tuple(entered_folder_problems(cluster, self.place(vm), self.folder)):
             yield from refusals
-        elif (vm.disks or vm.folders) and not self.takes_vm(vm) and self.is_in_place(cluster, vm):
+        elif not self.takes_vm(vm) and self.is_in_place(cluster, vm):
             yield self._same_place_problem(cluster, vm)
         elif not self._reaches(cluster, node):
             text = f"{node_name(cluster, node)} can't access {self._target_name(cluster)}."
@@ -284,6 +284,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
 
     def is_in_place(self, cluster: Cluster, vm: VirtualMachine) -> bool:
         """Return whether all that is to move is in the new location already."""
+        if not vm.disks and not self._has_folders_to_move(cluster, vm):
+            return False  # Disks that weren't read can be anywhere.
         if self.moves_parts(vm):
             return not self.moved_disks(cluster, vm) and not self.moved_folders(cluster, vm)
         if self.is_shared and any(file.use is not FileUse.PARENT_DISK for file in vm.local_files):
