@@ -208,8 +208,8 @@ class PictureOpener(QObject):
         return self._row.placeholder
 
     def _place(self, view: AfterwardView) -> None:
-        """Below the live graph, the picture gets half of the spare height, so that both plots are alike."""
-        shared_height = self._height_below + self._spare_height // 2
+        """Below the live graph, the picture gets a third of the spare height. Remarks take theirs from the rest."""
+        shared_height = self._height_below + self._spare_height // 3
         view.setMaximumHeight(shared_height if self.choice.has_room_below else _NO_LIMIT)
         view.live_link.setVisible(not self.choice.has_room_below)
         view.setVisible(self._shown_topic is not None)
