@@ -211,5 +211,8 @@ class PictureOpener(QObject):
         """Below the live graph, the picture gets a third of the spare height. Remarks take theirs from the rest."""
         shared_height = self._height_below + self._spare_height // 3
         view.setMaximumHeight(shared_height if self.choice.has_room_below else _NO_LIMIT)
+        # Within the dialog's own picture, remarks give way before a plot that stands alone.
+        stands_alone = not self.choice.has_room_below and self._live_height is not None
+        view.setMinimumHeight(self._height_below if stands_alone else 0)
         view.live_link.setVisible(not self.choice.has_room_below)
         view.setVisible(self._shown_topic is not None)

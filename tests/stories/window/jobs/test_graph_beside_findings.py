@@ -45,6 +45,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
     select_object(app, vm_ref(vm.id))
     run_command(app, command)
     dialog = visible_widget(app, JobDialog)
+    dialog.pictures.show_live_graph()
     qtbot.wait_for_answers()
     findings = dialog.answer.remarks
     graph = GRAPHS[command](dialog.graphs)
