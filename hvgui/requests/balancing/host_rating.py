@@ -173,11 +173,16 @@ class Target(msgspec.Struct, frozen=True):
     """Only the targets of a migration have any, apart from a lack at the peak."""
 
     @property
-    def standing(self) -> tuple[int, bool, tuple[bool, ...], float]:
+    def standing(self) -> tuple[int, bool, bool, tuple[bool, ...], float]:
         """Return the key that sorts the best node first. Nodes that differ only a little in room have the same."""
         is_cut_off = any(problem.code == _NETWORK_DOWN for problem in self.problems)
         # If no node can host the VM, the one with the fewest obstacles shows what has to be fixed.
-        return len(blockers(self.problems)), is_cut_off, self.drawbacks.rank, -self.stars
+        return len(blockers(self.problems)), is_cut_off, self.lacks_memory, self.drawbacks.rank, -self.stars
+
+    @property
+    def lacks_memory(self) -> bool:
+        """Return whether the node could take the VM, but not start it. No drawback is as bad."""
+        return any(problem.code == "memory" and not blockers((problem,)) for problem in self.problems)
 
     @property
     def is_suitable(self) -> bool:

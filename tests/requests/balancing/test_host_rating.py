@@ -69,6 +69,15 @@ def test_a_draft_is_rated_with_the_load_it_brings() -> None:
     assert rated[NODES[0]].explanation == "87 % of its memory available, 10 % of its processors idle"
 
 
+def test_node_on_which_a_new_vm_cannot_start_comes_after_one_that_it_would_overload() -> None:
+    busy = replace(small_vm(1, 1, gigabytes=1), vcpus=16, load=Load(cpu=LoadCurve(level=1.0)))
+    cluster = Cluster(small_record((small_vm(0, 0, gigabytes=25), busy), nodes=2))
+    draft = replace(draft_of(2, 8), vcpus=4, load=Load(cpu=LoadCurve(level=1.0)))
+    best, other = rate_places(cluster, draft, Purpose.CREATE)
+    assert "overloaded" in best.explanation
+    assert (best.node, other.lacks_memory) == (NODES[1], True)
+
+
 def test_virtual_processors_can_decide_the_rating() -> None:
     vms = tuple(replace(small_vm(number, 0, gigabytes=1), vcpus=4) for number in range(20))
     record = small_record(vms, nodes=2)

@@ -221,7 +221,7 @@ class CopyPlanning:
 
     def _in_order(self, targets: list[Target], model: VirtualMachine) -> tuple[Target, ...]:
         def rank(target: Target) -> tuple[bool, bool, float, bool, bool]:
-            is_unfit = any(node_problems(self._cluster, model, target.node))
+            is_unfit = target.lacks_memory or any(node_problems(self._cluster, model, target.node))
             is_another = target.node != self._choices.shown_node
             return not target.is_suitable, is_unfit, -target.stars, target.drawbacks.starves_guests, is_another
 
