@@ -605,7 +605,7 @@ class OvfDisks:
             if is_endless or key not in self._envelope.disks:
                 why = "whose chain of parents doesn't end" if is_endless else "which the file doesn't list"
                 text = f"{label} of {name} builds on the disk {one_line(key)[:60]}, {why}."
-                notes.doubt("missing-parent", text, "The data of that disk isn't counted.")
+                notes.doubt("unlisted-parent", text, "The data of that disk isn't counted.")
                 break
             upper = self.entry(key)
             labels_by_key[key] = one_line(short_file_name(upper.href) if upper.href else f"disk {key}")[:100]

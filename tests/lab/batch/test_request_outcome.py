@@ -110,10 +110,9 @@ def test_growing_disk_pauses_its_vm_before_the_volume_is_full() -> None:
     codes = [event.code for event in rehearsal.incidents]
     assert codes == ["storage-low", "paused-critical"], "a warning comes first, and ARCHIVE runs on"
     assert told(rehearsal, "paused-critical") == ["LOGS is paused because Volume1 has less than 200 MB of free space"]
-    resume = asked(rehearsal, "resume")
-    assert resume.message == (
-        "Can't resume LOGS because Volume1 has less than 200 MB of free space. Free some space. It then "
-        "continues automatically."
+    resume = next(outcome for outcome in rehearsal.requests if outcome.do == "resume")
+    assert (
+        resume.message == "Can't resume LOGS because Volume1 has no room for its disks to grow. Free some space first."
     )
     cluster = rehearsal.world.cluster
     assert all(vm.state is VmState.RUNNING for vm in cluster.vms.values()), "there was room again in the end"

@@ -41,7 +41,7 @@ def test_vm_pauses_again_if_the_room_lasts_for_minutes(release):
     assert (harm.rating, harm.resumable) == (Rating.BAD, ())
 
 
-@pytest.mark.parametrize(("release", "resumable"), [("2012 R2", ()), ("2022", (0,))])
+@pytest.mark.parametrize(("release", "resumable"), [("2008 R2 SP1", ()), ("2012 R2", (0,)), ("2022", (0,))])
 def test_enough_room_is_green_and_names_the_vms_that_wait_to_be_resumed(release, resumable):
     harm = _harm(_paused_world(release), ExtendVolume(VOLUME1, 2 * TIB))
     assert (harm.rating, harm.resumable) == (Rating.GOOD, resumable)

@@ -66,6 +66,7 @@ def opened(qtbot, app, command):
 def forecast(qtbot, dialog):
     qtbot.waitUntil(lambda: bool(dialog.job.draft.requests) and not dialog.job.draft.is_checking)
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
+    dialog.pictures.show_live_graph()  # Add disk opens on the space.
     dialog.redraw()
     return dialog.findChild(JobGraph)
 
