@@ -25,6 +25,7 @@ from hvgui.cluster.values.error_table import RPC_UNAVAILABLE
 from hvgui.cluster.values.windows_errors import code_text, codes_with_cause
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.dll_folder import without_own_dlls
+from hvgui.exchange.inventory import own_rights
 from hvgui.exchange.inventory.access_errors import account_sentence, target_named
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.powershell_setup import (
@@ -34,6 +35,7 @@ from hvgui.exchange.inventory.powershell_setup import (
     SetupObstacle,
     SetupPart,
     describe_obstacles,
+    is_unc_path,
     parse_setup,
     setup_command,
 )
@@ -302,31 +304,51 @@ def read_setup() -> PowerShellSetup | None:
         return None
     with process:
         try:
-            return parse_setup(console_text(process.communicate(timeout=_SETUP_SECONDS)[0]))
+            setup = parse_setup(console_text(process.communicate(timeout=_SETUP_SECONDS)[0]))
         except subprocess.TimeoutExpired:
             return None
         finally:
             end_process(process)
+    if setup is None:
+        return None
+    return msgspec.structs.replace(
+        setup,
+        is_elevated=own_rights.is_elevated(),
+        is_hyper_v_administrator=bool(own_rights.is_hyper_v_administrator()),
+        is_on_share=is_unc_path(str(shipped_folder())),
+    )
 
 
 def explains(obstacles: Sequence[SetupObstacle], error: ScriptError) -> bool:
     """Return whether the cause of a script's error is among the obstacles on this computer."""
-    if any(obstacle.blocks_script_files for obstacle in obstacles):
+    certain = [obstacle for obstacle in obstacles if obstacle.is_certain]
+    if any(obstacle.blocks_script_files for obstacle in certain):
         return True
-    return error.obstacle is not None and error.obstacle in (_OBSTACLE_OF_PART.get(one.part) for one in obstacles)
+    return error.obstacle is not None and error.obstacle in (_OBSTACLE_OF_PART.get(one.part) for one in certain)
+
+
+def find_obstacles_of(error: ScriptError, setup: PowerShellSetup, target: ReadTarget) -> list[SetupObstacle]:
+    """Return the obstacles on this computer, without a possible cause that the script's error has already proven."""
+    obstacles = setup.find_obstacles(target)
+    if error.obstacle is ReadingObstacle.CONSTRAINED:
+        return [obstacle for obstacle in obstacles if obstacle.part is not SetupPart.LANGUAGE]
+    return list(obstacles)
 
 
 def with_all_obstacles(cluster: str, error: ScriptError) -> ScriptError:
     """Return the error of a script that couldn't start, with every obstacle on this computer and its cure."""
     if error.obstacle not in (None, *_OBSTACLE_OF_PART.values()) or (setup := read_setup()) is None:
         return error
-    obstacles = list(setup.find_obstacles(target_named(cluster)))
+    obstacles = find_obstacles_of(error, setup, target_named(cluster))
+    certain_count = sum(obstacle.is_certain for obstacle in obstacles)
     if explains(obstacles, error):
-        count = "an obstacle" if len(obstacles) == 1 else f"{len(obstacles)} obstacles"
+        count = "an obstacle" if certain_count == 1 else f"{certain_count} obstacles"
         message = f"Can't read {cluster} because of {count} on this computer. {describe_obstacles(obstacles)}"
         return ScriptError(message, error.obstacle or _OBSTACLE_OF_PART[obstacles[0].part], error.windows_words)
-    if obstacles and error.obstacle is not None:
+    if certain_count and error.obstacle is not None:
         return ScriptError(f"{error} There is more to cure: {describe_obstacles(obstacles)}", error.obstacle)
+    if possible := [obstacle for obstacle in obstacles if not obstacle.is_certain]:
+        return ScriptError(f"{error} {describe_obstacles(possible)}", error.obstacle, error.windows_words)
     return error
 
 

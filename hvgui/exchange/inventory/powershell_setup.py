@@ -1,7 +1,8 @@
 """What on this computer keeps hvgui's scripts from running, and how to cure each obstacle.
 
 A policy that blocks scripts would also block a script that looks for it, so this is one command without a file. It only
-reads, needs nothing that constrained language forbids, and prints names and SIDs that no language translates.
+reads, needs nothing that constrained language forbids, and prints names that no language translates. It starts no
+other program; hvgui's rights come from `own_rights.py`.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 import enum
 import re
 from collections.abc import Iterator, Sequence
+from pathlib import PureWindowsPath
 from typing import NamedTuple
 
 import msgspec
@@ -33,9 +35,6 @@ _BLOCKING_POLICIES = ("Restricted", "AllSigned")
 _POLICIES_THAT_HEED_THE_MARK = ("RemoteSigned", "Unrestricted")
 """The first refuses a downloaded script. The second asks, which fails without a console."""
 _LINE = re.compile(r"^hvgui-setup (\w+) ([\w-]*)\s*$", re.MULTILINE | re.ASCII)
-_INTEGRITY_SID = re.compile(r"\bS-1-16-(\d{1,6})\b", re.ASCII)
-_HYPER_V_ADMINISTRATORS_SID = re.compile(r"\bS-1-5-32-578\b")
-_HIGH_INTEGRITY = 12_288
 
 
 class SetupPart(enum.Enum):
@@ -43,6 +42,7 @@ class SetupPart(enum.Enum):
 
     POLICY = "Execution policy"
     DOWNLOAD_MARK = "Download mark"
+    NETWORK_FOLDER = "Folder on a share"
     LANGUAGE = "Language mode"
     ELEVATION = "Elevation"
     CLUSTER_TOOLS = "Module FailoverClusters"
@@ -55,6 +55,8 @@ class SetupObstacle(NamedTuple):
     part: SetupPart
     cause: str
     cure: str
+    is_certain: bool = True
+    """False: it's only a possible cause, and scripts may run in spite of it."""
 
     @property
     def blocks_script_files(self) -> bool:
@@ -78,6 +80,8 @@ class PowerShellSetup(msgspec.Struct, frozen=True):
     is_elevated: bool | None = None
     is_hyper_v_administrator: bool = False
     modules: frozenset[str] = frozenset(_FEATURES_BY_MODULE)
+    is_on_share: bool = False
+    """Whether hvgui's scripts have a UNC path."""
 
     @property
     def summary(self) -> str:
@@ -102,9 +106,6 @@ class PowerShellSetup(msgspec.Struct, frozen=True):
         if self.is_marked and self.group_policy in (*_BLOCKING_POLICIES, *_POLICIES_THAT_HEED_THE_MARK):
             cause = "hvgui's scripts are marked as downloaded, so PowerShell doesn't run them under a group policy."
             yield SetupObstacle(SetupPart.DOWNLOAD_MARK, cause, UNBLOCK_CURE)
-        if self.language_mode != "FullLanguage":
-            cause = "Application control restricts PowerShell to constrained language."
-            yield SetupObstacle(SetupPart.LANGUAGE, cause, COLLECT_ELSEWHERE_CURE)
         # Another computer doesn't care whether hvgui is elevated here.
         if target is ReadTarget.THIS_COMPUTER and self.is_elevated is False and not self.is_hyper_v_administrator:
             cause = "hvgui runs neither as administrator nor as a member of Hyper-V Administrators."
@@ -113,6 +114,17 @@ class PowerShellSetup(msgspec.Struct, frozen=True):
             yield _missing_module(SetupPart.CLUSTER_TOOLS, CLUSTER_MODULE, "a cluster needs")
         if HYPER_V_MODULE not in self.modules:
             yield _missing_module(SetupPart.HYPER_V_TOOLS, HYPER_V_MODULE, "steps on VMs need")
+        yield from self._find_possible_causes()
+
+    def _find_possible_causes(self) -> Iterator[SetupObstacle]:
+        if self.language_mode != "FullLanguage":
+            # That was read with a typed command. A script that the policy allows isn't restricted.
+            cause = "Application control may restrict hvgui's scripts to constrained language, as it does commands."
+            yield SetupObstacle(SetupPart.LANGUAGE, cause, COLLECT_ELSEWHERE_CURE, is_certain=False)
+        if self.is_on_share and self.group_policy in (*_BLOCKING_POLICIES, *_POLICIES_THAT_HEED_THE_MARK):
+            cause = "hvgui's folder is on a share, so PowerShell may take its scripts for downloaded ones."
+            cure = "Copy the folder to a drive of this computer."
+            yield SetupObstacle(SetupPart.NETWORK_FOLDER, cause, cure, is_certain=False)
 
 
 def _missing_module(part: SetupPart, module: str, who_needs_it: str) -> SetupObstacle:
@@ -123,11 +135,19 @@ def _missing_module(part: SetupPart, module: str, who_needs_it: str) -> SetupObs
 
 
 def describe_obstacles(obstacles: Sequence[SetupObstacle]) -> str:
-    """Return each obstacle with its cure. Several are numbered."""
-    texts = [f"{obstacle.cause} {obstacle.cure}" for obstacle in obstacles]
-    if len(texts) == 1:
-        return texts[0]
-    return " ".join(f"({number}) {text}" for number, text in enumerate(texts, start=1))
+    """Return each obstacle with its cure. Several are numbered, and the possible causes follow them."""
+    texts = [f"{obstacle.cause} {obstacle.cure}" for obstacle in obstacles if obstacle.is_certain]
+    if len(texts) > 1:
+        texts = [f"({number}) {text}" for number, text in enumerate(texts, start=1)]
+    possible = (obstacle for obstacle in obstacles if not obstacle.is_certain)
+    texts += (f"Possible cause: {obstacle.cause} {obstacle.cure}" for obstacle in possible)
+    return " ".join(texts)
+
+
+def is_unc_path(path: str) -> bool:
+    """Return whether a path names a share. Windows also writes long paths of drives with two backslashes."""
+    drive = PureWindowsPath(path).drive
+    return drive.startswith("\\\\") and not drive.endswith(":")
 
 
 def setup_command(script_paths: Sequence[str]) -> str:
@@ -139,7 +159,6 @@ def setup_command(script_paths: Sequence[str]) -> str:
         "'hvgui-setup machine ' + (Get-ExecutionPolicy -Scope MachinePolicy)",
         "'hvgui-setup user ' + (Get-ExecutionPolicy -Scope UserPolicy)",
         f"if (({marks}) -match 'ZoneId=[34]') {{ 'hvgui-setup marked yes' }}",
-        r"& ($env:SystemRoot + '\System32\whoami.exe') /groups /fo csv /nh",
         f"{modules} | ForEach-Object {{ 'hvgui-setup module ' + $_.Name }}",
         # It comes last, so it also shows that the command has run to its end.
         "'hvgui-setup language ' + $ExecutionContext.SessionState.LanguageMode",
@@ -155,12 +174,9 @@ def parse_setup(output: str) -> PowerShellSetup | None:
         return None
     # The computer's policy beats the user's.
     policies = (values.get(scope) or None for scope in ("machine", "user"))
-    levels = [int(level) for level in _INTEGRITY_SID.findall(output)]
     return PowerShellSetup(
         group_policy=next((policy for policy in policies if policy != "Undefined"), ""),
         is_marked="marked" in values,
         language_mode=values["language"],
-        is_elevated=max(levels) >= _HIGH_INTEGRITY if levels else None,
-        is_hyper_v_administrator=bool(_HYPER_V_ADMINISTRATORS_SID.search(output)),
         modules=frozenset(value for key, value in lines if key == "module"),
     )

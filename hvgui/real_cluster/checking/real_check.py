@@ -24,6 +24,7 @@ from hvgui.exchange.inventory.collector import (
     checked_name,
     collect,
     explains,
+    find_obstacles_of,
     powershell_command,
     read_setup,
 )
@@ -97,9 +98,10 @@ def check_connection(
 
 def _start_failures(cluster: str, error: ScriptError, setup: PowerShellSetup | None) -> Iterator[ConnectionCheck]:
     target = target_named(cluster)
-    obstacles = [] if setup is None else list(setup.find_obstacles(target))
+    obstacles = [] if setup is None else find_obstacles_of(error, setup, target)
     for obstacle in obstacles:
-        yield replace(_obstacle_check(cluster, obstacle), stops_following=not obstacle.is_missing_module)
+        stops_following = obstacle.is_certain and not obstacle.is_missing_module
+        yield replace(_obstacle_check(cluster, obstacle), stops_following=stops_following)
     if not explains(obstacles, error) or error.obstacle is ReadingObstacle.NO_TOOLS:
         failure = script_failure(cluster, "PowerShell", error, NAMELESS[target], target)
         yield replace(failure, stops_following=True)
@@ -116,7 +118,8 @@ def _setup_checks(cluster: str, setup: PowerShellSetup | None, target: ReadTarge
 
 
 def _obstacle_check(cluster: str, obstacle: SetupObstacle) -> ConnectionCheck:
-    return ConnectionCheck(cluster, obstacle.part.value, False, obstacle.cause, remedy=obstacle.cure)
+    result = obstacle.cause if obstacle.is_certain else f"Possible cause: {obstacle.cause}"
+    return ConnectionCheck(cluster, obstacle.part.value, False, result, remedy=obstacle.cure)
 
 
 def _report_step(on_progress: OnProgress, step: CollectorStep) -> None:

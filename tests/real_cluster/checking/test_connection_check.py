@@ -139,7 +139,8 @@ def test_each_obstacle_of_a_script_that_cannot_start_has_a_row(cluster: CheckedC
     monkeypatch.setattr(real_check, "read_setup", lambda: setup)
     cluster.garble = lambda *_: 1
     report = cluster.check()
-    assert [check.name for check in report.checks] == ["Download mark", "Language mode", "Module FailoverClusters"]
+    assert [check.name for check in report.checks] == ["Download mark", "Module FailoverClusters", "Language mode"]
+    assert report.checks[-1].result.startswith("Possible cause") and not report.checks[-1].stops_following
     assert not report.can_follow and all(check.remedy for check in report.anonymized().checks)
 
 

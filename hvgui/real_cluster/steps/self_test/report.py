@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import ctypes
 import enum
 import json
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from hvgui import __version__
+from hvgui.exchange.inventory.own_rights import is_elevated
 from hvgui.real_cluster.steps.self_test.comparison import Difference, Values
 from hvgui.real_cluster.steps.self_test.own_vms import Computer
 from hvgui.real_cluster.steps.self_test.planned_steps import COURSE, SelfTestStep
@@ -119,7 +119,7 @@ class SelfTestReport:
             "language": computer.language,
             "powershell": computer.powershell,
             "hyper_v_module": computer.hyper_v_module,
-            "rights": {"hyper_v": computer.has_rights, "is_elevated": is_elevated()},
+            "rights": {"hyper_v": computer.has_rights, "is_elevated": bool(is_elevated())},
             "is_ok": self.is_ok,
             "stages": [result.for_report() for result in self.results],
             "stopped_by": self.stopped_by,
@@ -128,9 +128,3 @@ class SelfTestReport:
             "is_all_removed": not self.left_behind,
         }
         return json.dumps(content, indent=2)
-
-
-def is_elevated() -> bool:
-    """Return whether hvgui runs as administrator."""
-    windll = getattr(ctypes, "windll", None)
-    return windll is not None and bool(windll.shell32.IsUserAnAdmin())

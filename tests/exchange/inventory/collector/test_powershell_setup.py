@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
+import ctypes
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 
 from hvgui.cluster.records.gaps import AccessBarrier
 from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget, cure_of
-from hvgui.exchange.inventory import collector
+from hvgui.exchange.inventory import collector, own_rights
 from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError, collect, script_error, with_all_obstacles
-from hvgui.exchange.inventory.powershell_setup import PowerShellSetup, SetupPart, parse_setup, setup_command
+from hvgui.exchange.inventory.powershell_setup import (
+    PowerShellSetup,
+    SetupPart,
+    is_unc_path,
+    parse_setup,
+    setup_command,
+)
 from tests.harness.powershell.program import COMMAND, POWERSHELL, WHY_NOT
 
 SECURITY_ERROR = (
@@ -57,12 +65,10 @@ def test_elevation_only_matters_on_this_computer_and_the_cluster_module_only_for
     ("machine", "user", "policy"),
     [("Undefined", "Undefined", ""), ("Undefined", "AllSigned", "AllSigned"), ("Bypass", "Restricted", "Bypass")],
 )
-def test_the_output_is_read_by_its_keys_and_sids(machine, user, policy) -> None:
-    groups = '"BUILTIN\\Hyper-V-Administratoren","Alias","S-1-5-32-578",""\r\n"必需的标签","标签","S-1-16-8192",""'
-    lines = (f"machine {machine}", f"user {user}\r\n{groups}", "module Hyper-V", "language FullLanguage")
+def test_the_output_is_read_by_its_keys(machine, user, policy) -> None:
+    lines = (f"machine {machine}", f"user {user}", "module Hyper-V", "language FullLanguage")
     output = "".join(f"hvgui-setup {line}\r\n" for line in lines)
-    assert parse_setup(output) == PowerShellSetup(policy, False, "FullLanguage", False, True, frozenset({"Hyper-V"}))
-    assert parse_setup(output.replace("S-1-16-8192", "S-1-16-12288")).is_elevated
+    assert parse_setup(output) == PowerShellSetup(policy, modules=frozenset({"Hyper-V"}))
     assert parse_setup(output.rpartition("hvgui-setup language")[0]) is None
 
 
@@ -100,9 +106,43 @@ def test_collecting_asks_for_the_setup_when_its_script_is_refused(monkeypatch, t
     answer = "hvgui-setup machine AllSigned\nhvgui-setup language ConstrainedLanguage"
     program = f"import sys; print({answer!r}) if '-Command' in sys.argv else sys.exit('Nein.')"
     monkeypatch.setattr(collector, "powershell_command", lambda *_: [sys.executable, "-S", "-c", program])
-    with pytest.raises(ScriptError, match=r"4 obstacles.*AllSigned.*constrained.*FailoverClusters.*Hyper-V") as raised:
+    with pytest.raises(ScriptError, match=r"3 obstacles.*AllSigned.*Clusters.*Hyper-V.*Possible.*constr") as raised:
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
     assert raised.value.obstacle is ReadingObstacle.SCRIPTS_BLOCKED
+
+
+@pytest.mark.parametrize(("groups", "rights"), [((), (False, False)), ((544,), (True, False)), ((578,), (False, True))])
+def test_rights_come_from_the_own_process_and_no_other_program_is_started(monkeypatch, groups, rights) -> None:
+    def check_membership(_token, sid, is_member) -> int:
+        assert sid.raw[:12].hex() == "010200000000000520000000"  # S-1-5-32
+        is_member._obj.value = int.from_bytes(sid.raw[12:16], "little") in groups
+        return 1
+
+    windll = SimpleNamespace(advapi32=SimpleNamespace(CheckTokenMembership=check_membership))
+    monkeypatch.setattr(own_rights, "ctypes", SimpleNamespace(**(vars(ctypes) | {"windll": windll})))
+    program = "print('hvgui-setup language FullLanguage')"
+    monkeypatch.setattr(collector, "powershell_command", lambda *_: [sys.executable, "-S", "-c", program])
+    setup = collector.read_setup()
+    assert (setup.is_elevated, setup.is_hyper_v_administrator) == rights
+    assert "&" not in setup_command(["a.ps1"]) and "whoami" not in setup_command(["a.ps1"])
+
+
+@pytest.mark.parametrize(
+    ("path", "is_unc"),
+    [(r"\\fs\tools\hvgui", True), (r"\\?\UNC\fs\tools\hvgui", True), (r"\\?\C:\hvgui", False), (r"C:\hvgui", False)],
+)
+def test_only_a_share_has_a_unc_path(path: str, is_unc: bool) -> None:
+    assert is_unc_path(path) is is_unc
+
+
+@pytest.mark.parametrize(
+    "setup", [PowerShellSetup(language_mode="ConstrainedLanguage"), PowerShellSetup("RemoteSigned", is_on_share=True)]
+)
+@pytest.mark.parametrize("obstacle", [None, ReadingObstacle.SCRIPTS_BLOCKED])
+def test_possible_cause_is_added_to_an_error_and_never_replaces_it(monkeypatch, setup, obstacle) -> None:
+    monkeypatch.setattr(collector, "read_setup", lambda: setup)
+    error = with_all_obstacles("OFFICE", ScriptError("The first error.", obstacle))
+    assert str(error).startswith("The first error. Possible cause: ") and error.obstacle is obstacle
 
 
 def test_a_host_that_denies_its_administrator_is_told_of_the_filter_in_a_workgroup() -> None:
