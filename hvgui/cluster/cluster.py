@@ -955,6 +955,7 @@ def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
         or before.highly_available != vm.highly_available
         or len(before.adapters) != len(vm.adapters)
         or before.name != vm.name
+        or before.guest is not vm.guest
         or before.notes != vm.notes
     )
 

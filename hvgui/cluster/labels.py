@@ -117,6 +117,7 @@ _LABELS: dict[enum.Enum, str] = {
     Phase.READING: "reading its saved state",
     Phase.SHUTTING_DOWN: "shutting down",
     Phase.STARTING: "starting",
+    Phase.WAITING_FOR_TURN: "waiting for earlier restarts",
     Phase.CREATING_DISKS: "creating disks",
     Phase.FORMATTING: "formatting disks",
     Phase.EXPANDING: "expanding a disk",

@@ -125,6 +125,7 @@ def _in_steady_state(vm: VirtualMachine, task: Task | None, now_ns: int) -> Virt
         task=None,
         failed_ns=failed_ns,
         started_ns=None,  # It was a time on another simulation's clock.
+        boot_ends_ns=None,
     )
 
 

@@ -31,7 +31,7 @@ from hvgui.engine.procedures.balancing import auto_balancer, load_balancing, pow
 from hvgui.engine.procedures.migration.live_migration import LiveMigration
 from hvgui.engine.procedures.migration.queue import start_waiting
 from hvgui.engine.procedures.nodes import maintenance, shutdown
-from hvgui.engine.procedures.vms import snapshots
+from hvgui.engine.procedures.vms import restart, snapshots
 from hvgui.engine.shortcuts import disk_growth, load_samples, quiet_memory
 from hvgui.engine.shortcuts.fast_world import FastWorld
 from hvgui.engine.shortcuts.quiet_seconds import DueOrder, PeriodicWork, QuietSeconds
@@ -328,6 +328,7 @@ def _react(world: World) -> None:
         failback.return_drained_vms(world)
     if world.shutdowns:
         shutdown.advance(world)
+    restart.advance(world)
     maintenance.advance(world)
 
 

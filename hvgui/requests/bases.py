@@ -1,4 +1,4 @@
-"""The bases of requests on a cluster. Their `check` joins them with Health's findings and with what isn't known."""
+"""The bases of requests on a cluster. Their `check` adds Health's findings, the last partners and what isn't known."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, configuring
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.requests.checks.partner_checks import last_partner_warnings
 from hvgui.requests.core.powershell import on_node
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
 from hvgui.requests.core.request import Request, no_such_vm, node_name
@@ -21,7 +22,10 @@ class JoinedRequest(Request, frozen=True):
 
     @final
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return self.lack_of_cluster(cluster) or with_findings(self, cluster, self.own_problems(cluster))
+        problems = self.lack_of_cluster(cluster) or with_findings(self, cluster, self.own_problems(cluster))
+        if blockers(problems):
+            return problems
+        return (*last_partner_warnings(cluster, (self,)), *problems)
 
     def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # Findings only warn, and one can take a look at all VMs of a volume.

@@ -60,6 +60,10 @@ class Verbs(ABC):
         """Shut a VM's guest down."""
         return self._task("shut-down", vm=vm)
 
+    def restart(self, vm: Vm) -> LabTask:
+        """Shut a VM's guest down, and start it again. Several restarts run one after another."""
+        return self._task("restart", vm=vm)
+
     def turn_off(self, vm: Vm) -> None:
         """Turn a VM off, as if its power failed."""
         self.ask("turn-off", vm=vm)

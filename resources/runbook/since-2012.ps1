@@ -54,6 +54,22 @@ function Assert-Merged($VM) {
     }
 }
 
+function Save-Guest($VM) {
+    # Hyper-V only reports these heartbeats of a guest that has answered since its start.
+    if ("$($VM.Heartbeat)" -match '^(Ok|Lost|Error)') { Save-Value 'expected' -Of 'heartbeat' }
+    $ticks = (Get-Date).ToUniversalTime().Ticks
+    Save-Value $ticks -Of 'restart'
+}
+
+function Assert-Booted($VM, [int] $Seconds) {
+    # A VM is Running as soon as it has power, and Linux answers the heartbeat from its kernel.
+    if (-not $script:noted['restart']) { throw "Can't determine whether $($VM.Name) was restarted." }
+    $elapsed = ((Get-Date).ToUniversalTime().Ticks - [long] $script:noted['restart']) / 10000000
+    if ($VM.Uptime.TotalSeconds -gt $elapsed + 2) { throw "$($VM.Name) wasn't restarted." }
+    if ($VM.Uptime.TotalSeconds -lt $Seconds) { throw "$($VM.Name) is still booting." }
+    if ($script:noted['heartbeat'] -and "$($VM.Heartbeat)" -notlike 'Ok*') { throw "$($VM.Name) has no heartbeat yet." }
+}
+
 function Get-BootTime([string] $Node) {
     (Get-CimInstance -ClassName Win32_OperatingSystem -ComputerName $Node).LastBootUpTime
 }

@@ -41,6 +41,7 @@ class TaskKind(enum.Enum):
     STORAGE_MIGRATION = "move-storage"
     EXPAND_DISK = "expand-disk"
     MEMORY_RESTART = "restart-with-memory"
+    RESTART = "restart"
 
     @property
     def is_migration(self) -> bool:
@@ -52,6 +53,11 @@ class TaskKind(enum.Enum):
         """Return whether the task can keep the storage busy for long, and so slow down another such task."""
         changes_files = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK, TaskKind.MERGE, TaskKind.STORAGE_MIGRATION)
         return self.creates_vm or self in changes_files
+
+    @property
+    def restarts_vm(self) -> bool:
+        """Return whether the task shuts its VM down, and starts it again."""
+        return self in (TaskKind.RESTART, TaskKind.MEMORY_RESTART)
 
     @property
     def creates_vm(self) -> bool:
@@ -97,6 +103,7 @@ class Phase(enum.Enum):
     MERGING = "merging snapshots"
     COPYING_FILES = "copying files"
     EXPANDING = "expanding a disk"
+    WAITING_FOR_TURN = "waiting for earlier restarts"
     ENDED = "ended"
 
 
@@ -239,8 +246,8 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def is_start(self) -> bool:
         """Return whether the task is starting its VM on request, which the second half of a restart also does."""
-        if self.kind is TaskKind.MEMORY_RESTART:
-            return self.phase not in (Phase.SHUTTING_DOWN, Phase.MERGING)
+        if self.kind.restarts_vm:
+            return self.phase not in (Phase.WAITING_FOR_TURN, Phase.SHUTTING_DOWN, Phase.MERGING)
         return self.kind is TaskKind.START
 
     @property
@@ -249,7 +256,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         if self.new_memory is not None:
             return self.phase is Phase.SHUTTING_DOWN
         cancellable = (Phase.QUEUED, Phase.SETUP, Phase.COPYING, Phase.CREATING_DISKS, Phase.COPYING_FILES)
-        if self.phase in (Phase.FORMATTING, Phase.EXPANDING):
+        if self.phase in (Phase.FORMATTING, Phase.EXPANDING, Phase.WAITING_FOR_TURN):
             return True
         of_snapshots = (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT, TaskKind.MERGE)
         return not self.state.has_ended and (self.phase in cancellable or self.kind in of_snapshots)

@@ -155,6 +155,7 @@ VM_FIELDS: dict[str, VmField] = {
     # What has happened in the lab
     "task": VmField(_HISTORY),
     "started_ns": VmField(_HISTORY),
+    "boot_ends_ns": VmField(_HISTORY),
     "pending": VmField(_HISTORY),
     "failed_over_ns": VmField(_HISTORY),
     "is_failed": VmField(_HISTORY),

@@ -89,6 +89,7 @@ class VmState(WordedState):
 
 # In Python 3.11, reading a member from its enum takes longer than the checks that these are used in all the time.
 _OFF = VmState.OFF
+_STARTING = VmState.STARTING
 _RUNNING = VmState.RUNNING
 _CRITICAL = VmState.CRITICAL
 _SAVE = StopAction.SAVE
@@ -322,6 +323,11 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Set while the memory demand in `load` is only played: see `rules/vms/played_demand.py`."""
     folders: tuple[VmFolder, ...] = ()
     """The folders that aren't beside the VM's first virtual disk: see `rules/storage/vm_folders.py`."""
+    boot_ends_ns: int | None = None
+    """When the guest will have booted after a reset, during which the VM is Running. None: it isn't in such a boot.
+
+    A pause or a save counts as the end of that boot.
+    """
 
     @property
     def has_unknown_fault(self) -> bool:
@@ -390,6 +396,11 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def is_running(self) -> bool:
         """Return whether the guest is running. It isn't while the VM is starting, paused, saved or off."""
         return self.state is _RUNNING
+
+    @property
+    def is_booting(self) -> bool:
+        """Return whether the guest is booting, after a start or a reset. Its application then serves nobody."""
+        return self.state is _STARTING or self.boot_ends_ns is not None
 
     @property
     def scsi_controller_count(self) -> int:

@@ -128,5 +128,10 @@ def boots_ignore_images(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 13)
 
 
+def resets_skip_the_boot(cluster: Cluster) -> bool:
+    """Return whether a guest serves its load at once after a reset, as it did up to hvgui 0.13."""
+    return _is_replay_up_to(cluster, 13)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.cluster.records.vm_settings import LoadCurve
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.legacy_engine_rules import boots_carry_full_load
 from hvgui.cluster.rules.vms.boots import boot_processors
 from hvgui.cluster.values.ids import NodeId
@@ -42,10 +42,10 @@ def note_load_change(world: World, before: VirtualMachine, after: VirtualMachine
     """Remember a guest's place and load if a new record changes them. `after` is None for a VM that is deleted."""
     running_vcpus = _running_vcpus(before)
     curve: LoadCurve | None = before.load.cpu
-    was_booting = before.state is VmState.STARTING
-    is_booting = after is not None and after.state is VmState.STARTING
+    was_booting = before.is_booting
+    is_booting = after is not None and after.is_booting
     if (was_booting or is_booting) and not boots_carry_full_load(world.cluster):
-        if was_booting and is_booting:
+        if was_booting and is_booting and after is not None and after.owner == before.owner:
             return
         if was_booting:
             curve = _curve_of_boot(world, before)

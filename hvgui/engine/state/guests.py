@@ -171,7 +171,7 @@ class Guests(VmColumns):
         self.update_nodes(cluster)
         for vm in cluster.vms.values():
             self.update_vm(vm)
-            if vm.state is VmState.STARTING:
+            if vm.is_booting:
                 self.update_boot(cluster, vm)
 
     # One second
@@ -383,7 +383,7 @@ class Guests(VmColumns):
 
     def update_boot(self, cluster: Cluster, vm: VirtualMachine) -> None:
         """Read whether a VM boots, and from which SAN."""
-        is_booting = vm.state is VmState.STARTING and not boots_carry_full_load(cluster)
+        is_booting = vm.is_booting and not boots_carry_full_load(cluster)
         san = boot_san(cluster, vm) if is_booting else None
         self.is_booting[vm.id] = is_booting
         self._boot_san[vm.id] = _NO_SAN if san is None else san

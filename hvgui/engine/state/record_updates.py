@@ -66,10 +66,7 @@ _NO_SAN = SanId(-1)
 def keep_vm(world: World, vm: VirtualMachine) -> None:
     """Save the changed record of a VM, and update everything that depends on it."""
     before = world.cluster.vms.get(vm.id)
-    if vm.lacks_room and vm.state is not VmState.PAUSED_CRITICAL:
-        vm = replace(vm, lacks_room=False)
-    if vm.left_file_bytes is not None and vm.state is not VmState.CRITICAL:
-        vm = replace(vm, left_file_bytes=None)
+    vm = _without_fields_of_other_states(vm)
     if vm.surplus is not None and (before is None or before.assigned_bytes != vm.assigned_bytes):
         vm = replace(vm, surplus=None)
     if vm.read_fault is not None:
@@ -93,6 +90,16 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
     _update_tables(world, vm, before)
     if vm.guest.identity and vm.state is VmState.RUNNING and (before is None or before.state is not VmState.RUNNING):
         _warn_of_identity_conflict(world, vm)
+
+
+def _without_fields_of_other_states(vm: VirtualMachine) -> VirtualMachine:
+    if vm.lacks_room and vm.state is not VmState.PAUSED_CRITICAL:
+        vm = replace(vm, lacks_room=False)
+    if vm.left_file_bytes is not None and vm.state is not VmState.CRITICAL:
+        vm = replace(vm, left_file_bytes=None)
+    if vm.boot_ends_ns is not None and vm.state not in (VmState.RUNNING, VmState.STOPPING):
+        vm = replace(vm, boot_ends_ns=None)
+    return vm
 
 
 def _with_read_fault(world: World, vm: VirtualMachine) -> VirtualMachine:
@@ -176,7 +183,7 @@ def replay_as(world: World, generation: int | None) -> None:
     cluster.load_changes += 1
     cluster.demands.count_again(cluster.vms)
     for vm in cluster.vms.values():
-        if vm.state is VmState.STARTING:
+        if vm.is_booting:
             world.guests.update_boot(cluster, vm)
 
 
@@ -195,7 +202,7 @@ def _update_tables(world: World, vm: VirtualMachine, before: VirtualMachine | No
         _update_motion(world, vm)
     elif before.task != vm.task and vm.memory.settings.dynamic:
         _update_memory(world, vm)
-    if vm.state is VmState.STARTING or (before is not None and before.state is VmState.STARTING):
+    if vm.is_booting or (before is not None and before.is_booting):
         world.guests.update_boot(world.cluster, vm)
     _update_stream(world, vm)
 
@@ -302,6 +309,7 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
             seen_features=seen_features,
             booted_vendor=processor.vendor,
             started_ns=world.now_ns,
+            boot_ends_ns=None,
             guest=guest,
             adapters=_with_new_macs(world, vm),
         )

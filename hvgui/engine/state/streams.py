@@ -133,7 +133,7 @@ def _with_new_video(player: Player, video: VideoStream, now_ns: int) -> Player:
 
 
 def _is_reachable(world: World, vm: VirtualMachine) -> bool:
-    return vm.state is VmState.RUNNING and vm.id not in world.unreachable and vm.id not in world.halted
+    return vm.is_running and not vm.is_booting and vm.id not in world.unreachable and vm.id not in world.halted
 
 
 def _client_link(world: World, vm: VirtualMachine) -> int | None:

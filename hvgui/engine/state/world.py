@@ -70,6 +70,9 @@ class PlainState(msgspec.Struct, metaclass=TakesOldFields, kw_only=True, eq=Fals
     without_network: dict[VmId, NodeId | None] = {}
     """VMs that are known to lack a network, with the node on which they run. None: they have stopped since."""
 
+    restart_in_turn: tuple[TaskId, VmId] | None = None
+    """The restart that the others wait for; see `procedures.vms.restart`."""
+
     # Nodes: `cluster_service.heartbeats`, `membership` and `joining`
 
     booting_nodes: dict[NodeId, int] = field(default_factory=dict, name="joining")

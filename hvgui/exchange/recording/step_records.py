@@ -149,6 +149,8 @@ class SequencePlace(msgspec.Struct, frozen=True, omit_defaults=True):
     """Only in recordings before version 6, in place of `SentStep.had_heartbeat`."""
     started_vm: str = ""
     """The last VM that the sequence has started, with this step or before. It only ends when that VM is up."""
+    guest_seconds: float = 0.0
+    """How long a guest needs after its start, as entered in the confirmation. 0: its boot is assumed."""
 
 
 class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
@@ -173,7 +175,7 @@ class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
     range_seconds: tuple[float, float] | None = None
     """The fast and the slow end of the forecast, where the cluster's speed is a guess."""
     had_heartbeat: bool = False
-    """Whether the step interrupts a VM that had a heartbeat, so that the VM is only up again when that is back."""
+    """Whether a poll had shown a heartbeat of the step's VM. Before version 7, it was only set for a stop."""
     path_warnings: tuple[str, ...] = ()
     """What the confirmation has doubted about a path, with the remedies. A failure repeats them."""
 

@@ -43,13 +43,14 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
 from hvgui.requests.vms.gpus import SetGpus
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import DeleteSavedState, PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.snapshots import RevertVm
 
 _NAME_THEIR_RESULTS = (
     *(SetMigrationSettings, SetQuorum, SetFaultDomain, SetRepairSpeed),
     *(AddSharedVolume, MoveLun, VolumeRequest, CreateVolume, ExtendVolume, ExtendLun),
     *(ExpandDisk, DeleteDetachedDisk, RevertVm, SetGpus),
-    *(StartVm, ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResumeVm, DeleteSavedState),
+    *(StartVm, RestartVm, ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResumeVm, DeleteSavedState),
 )
 """The requests whose guards take nothing but names from the cluster afterward."""
 

@@ -30,6 +30,7 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
 from hvgui.requests.vms.lifecycle import PauseVm, SaveVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
 
 _EXCLUDED = parameter_of(VM_TYPE, "MigrationExcludeNetworks")
@@ -44,7 +45,7 @@ def left_behind_by(request: Request, cluster: Cluster) -> tuple[str, ...]:
     return tuple(LEFT_BEHIND.of(request, cluster))
 
 
-@LEFT_BEHIND.register(*STOPS_VMS, ResizeVm, RestartWithMemory, MoveVm, QuickMigrate)
+@LEFT_BEHIND.register(*STOPS_VMS, RestartVm, ResizeVm, RestartWithMemory, MoveVm, QuickMigrate)
 def _stopped_vms(request: Request, cluster: Cluster) -> Iterator[str]:
     for vm in stopped_by(request, cluster):
         is_stopped = f"{_on_any_node(cluster, vm)} | Where-Object {{ $_.State -ne 'Running' }}"

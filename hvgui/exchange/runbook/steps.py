@@ -156,6 +156,7 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetDomainController, SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, RenameSnapshot, TakeSnapshot
 
@@ -180,15 +181,18 @@ LEAVES_NO_TRACE: tuple[type[Request], ...] = (
 NO_STEPS = frozenset(kind.__struct_config__.tag for kind in (*ONLY_SIMULATED, *LEAVES_NO_TRACE))
 """The request names (msgspec tags) of `ONLY_SIMULATED` and `LEAVES_NO_TRACE`."""
 
-_ENDS_ONLINE = (StartVm, ResetVm, PauseVm, ResumeVm, ResizeVm, RestartWithMemory)
+_ENDS_ONLINE = (StartVm, ResetVm, RestartVm, PauseVm, ResumeVm, ResizeVm, RestartWithMemory)
 _ENDS_OFFLINE = (ShutDownVm, TurnOffVm, SaveVm, DeleteSavedState)
 
 
 _ON_ANY_NODE = (
     *(SetFailoverPolicy, SetMoveType, SetMemory, SetProcessors, ResizeVm, SetNotes, ShutDownVm, SaveVm),
-    *(TakeSnapshot, DeleteSnapshot, RenameSnapshot, ExpandDisk, RestartWithMemory),
+    *(TakeSnapshot, DeleteSnapshot, RenameSnapshot, ExpandDisk, RestartVm, RestartWithMemory),
 )
 """Requests that do the same wherever their VM is, so their steps go on if it has moved since the reading."""
+
+_GUEST_MINUTES = 15
+"""How long a script waits for a guest that it has restarted."""
 
 DRAINED_BY_HAND = (AddNodeMemory, InstallUpdates)
 """The lab does these at once. On the real cluster, a person takes the node out of service."""
@@ -276,6 +280,8 @@ def step_of(
     )
     if commands.has(*NEEDS_OTHER_WINDOW):
         step = in_other_window(step, commands)
+    if isinstance(request, RestartVm):
+        step = replace(step, patience_minutes=_GUEST_MINUTES)
     if isinstance(request, NodeRequest):
         step = _completed_for_node(step, request, cluster, stopped, is_placed=is_placed)
     if isinstance(request, ImportVm) and (advice := second_copy_advice(cluster, request.incoming(cluster))):

@@ -17,10 +17,13 @@ from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.start_checks import starts_first
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.restart import RestartVm
 
+_STOPPED_STATES = (VmState.OFF, VmState.STOPPING, VmState.SAVED, VmState.CRITICAL)
 _SKIPPED_STATES: dict[type[Request], tuple[VmState, ...]] = {
     StartVm: (VmState.RUNNING, VmState.STARTING, VmState.RESTORING),
-    ShutDownVm: (VmState.OFF, VmState.STOPPING, VmState.SAVED, VmState.CRITICAL),
+    ShutDownVm: _STOPPED_STATES,
+    RestartVm: _STOPPED_STATES,
 }
 """Among several selected VMs, those in these states need no step. Any other obstacle refuses all steps."""
 
@@ -58,7 +61,10 @@ def _why_withheld(command: Command, context: CommandContext) -> str:
     gate = None if context.bridge is None else context.bridge.gate
     if gate is None or not gate.withheld or command.request is None:
         return ""
-    return gate.why_withheld(tuple(requests_for(command.request, context.cluster, context.chosen(command.on))))
+    from hvgui.real_cluster.steps.allowed import split_into_steps  # noqa: PLC0415  not for labs
+
+    requests = requests_for(command.request, context.cluster, context.chosen(command.on))
+    return gate.why_withheld(split_into_steps(requests, context.cluster))
 
 
 def _why_not_yet(command: Command, context: CommandContext) -> str:
@@ -71,13 +77,15 @@ def _why_not_yet(command: Command, context: CommandContext) -> str:
 
 
 def _objections(request_of: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
-    from hvgui.real_cluster.steps.allowed import objections  # noqa: PLC0415  a lab doesn't need it
+    from hvgui.real_cluster.steps.allowed import objections, split_into_steps  # noqa: PLC0415  a lab doesn't need it
 
     request = request_of(cluster, ref)
     if request is None:
         yield tr("Nothing to cancel.")
     else:
-        yield next(map(str, objections(request, cluster)), "")
+        first_step, *later_steps = split_into_steps((request,), cluster)
+        refusals = request.refusals(cluster) if later_steps else ()
+        yield next(map(str, refusals or objections(first_step, cluster)), "")
 
 
 def _confirm(request_of: RequestOf, kinds: frozenset[Kind], context: CommandContext) -> None:
@@ -87,11 +95,13 @@ def _confirm(request_of: RequestOf, kinds: frozenset[Kind], context: CommandCont
         return
     needed = [request for request in requests if _is_needed(request, cluster)]
     first, *others = sorted(needed or requests[:1], key=partial(_count_earlier_starts, cluster))
-    context.bridge.want_step(first, companions=tuple(others))
+    # A restart also waits for, or names, the selected VMs that it skips.
+    selected_vms = [request.vm for request in requests if isinstance(request, RestartVm)]
+    context.bridge.want_step(first, companions=tuple(others), selected_vms=selected_vms)
 
 
 def _is_needed(request: Request, cluster: Cluster) -> bool:
-    if not isinstance(request, StartVm | ShutDownVm):
+    if not isinstance(request, StartVm | ShutDownVm | RestartVm):
         return True
     return cluster.vms[request.vm].state not in _SKIPPED_STATES[type(request)]
 

@@ -10,7 +10,7 @@ from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.model.labels.real_steps import step_state
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.second_try import why_not_start
+from hvgui.real_cluster.steps.selected_vms import why_not_start
 from hvgui.real_cluster.steps.step_list import ExecutedStep
 
 if TYPE_CHECKING:

@@ -299,6 +299,9 @@ def _own_status_of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status |
         return Status(tr("{name} is waiting to start", name=vm.name), text, Rating.WARNING, "hourglass")
     if vm.state in _FAILED_STATES:
         return _unavailable(cluster, vm)
+    if vm.boot_ends_ns is not None:
+        text = tr("Clients can connect as soon as the guest has booted.")
+        return Status(tr("{name} is booting after a reset", name=vm.name), text, icon="hourglass")
     return _of_placement(cluster, vm)
 
 
@@ -397,9 +400,11 @@ _RUNNING_TITLES = {
     TaskKind.FAILOVER: "{vm} is failing over to {node}",
     TaskKind.SHUT_DOWN: "{vm} is shutting down",
     TaskKind.SAVE: "{vm} is being saved",
+    TaskKind.RESTART: "{vm} is restarting",
 }
 _MEANINGS = {
     Phase.QUEUED: "It begins when other tasks have finished.",
+    Phase.WAITING_FOR_TURN: "It keeps running until the virtual machines before it are back.",
     Phase.SAVING: "Its memory is written to disk. Clients can't reach it until it runs again.",
     Phase.READING: "Its memory is read from disk. Then it continues where it was saved.",
     Phase.SHUTTING_DOWN: "The guest is stopping its services. Clients lose their connections.",

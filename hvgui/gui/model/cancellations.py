@@ -10,6 +10,7 @@ from hvgui.requests.storage.disks import CancelAddDisks
 from hvgui.requests.storage.expand_disk import CancelExpandDisk
 from hvgui.requests.vms.import_and_clone import CancelImport
 from hvgui.requests.vms.memory_restart import CancelMemoryChange
+from hvgui.requests.vms.restart import CancelRestart
 from hvgui.requests.vms.snapshots import CancelSnapshot
 
 _KINDS = (
@@ -20,6 +21,7 @@ _KINDS = (
     CancelExpandDisk,
     CancelImport,
     CancelMemoryChange,
+    CancelRestart,
 )
 
 

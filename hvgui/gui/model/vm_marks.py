@@ -84,7 +84,9 @@ _FAILURE = _Cause(MarkKind.OUTAGE, "Failure", "Failure")
 _NO_STORAGE = _Cause(MarkKind.OUTAGE, "Storage lost", "Storage lost", keeps_memory=True)
 _QUICK_MIGRATION = _Cause(MarkKind.INTERRUPTION, "Quick migration", "Quick migration", keeps_memory=True)
 _MOVE = _Cause(MarkKind.INTERRUPTION, "Move", "Move")
+_RESET = _Cause(MarkKind.INTERRUPTION, "Reset", "Reset")
 _STOPS = {
+    "boot-began": _RESET,
     "shut-down-began": _SHUTDOWN,
     "shut-down-succeeded": _SHUTDOWN,
     "vm-stopped": _SHUTDOWN,
@@ -106,7 +108,7 @@ _UNFINISHED_STARTS = {
 _OFFLINE_MOVES = {TaskKind.QUICK_MIGRATION: _QUICK_MIGRATION, TaskKind.MOVE: _MOVE}
 _BEGINNINGS_OF_MOVES = {f"{kind.value}-began": cause for kind, cause in _OFFLINE_MOVES.items()}
 _ENDS_OF_MOVES = {f"{kind.value}-succeeded": cause for kind, cause in _OFFLINE_MOVES.items()}
-_RETURNS = codes.RUNS_AGAIN | {"restart-with-memory-succeeded", "reset"}
+_RETURNS = codes.RUNS_AGAIN | {"restart-with-memory-succeeded", "restart-succeeded", "reset", "boot-ended"}
 _UNFINISHED = {f"{kind.value}-{state.value}" for kind in TaskKind for state in (TaskState.FAILED, TaskState.CANCELLED)}
 """Whether a VM runs after such an end only shows in what follows."""
 _CHANGES = {
@@ -230,6 +232,8 @@ class _Course:
         details = event.details or NO_DETAILS
         if code in _UNFINISHED:
             self._stop_for_move()
+        if _STOPS.get(code) is _RESET and self.marks and self.marks[-1].began_ns == event.time_ns:
+            self.marks.pop()  # The time of the boot takes the place of the reset's moment.
         if code in _STOPS or details.reason is EventReason.VM_FAILED:
             self._stop(_STOPS.get(code, _FAILURE), event.time_ns)
         elif code in _STARTS:
@@ -249,7 +253,7 @@ class _Course:
 
     def finish(self, vm: VirtualMachine, task: Task | None, now_ns: int) -> None:
         """Complete the marks from the present state."""
-        if vm.is_running and self._cause is not _NO_STORAGE:
+        if vm.is_running and not vm.is_booting and self._cause is not _NO_STORAGE:
             self._run_again(self._may_run_since_ns or self._unfinished_ns or now_ns)
             return
         if task is not None and self._move is not None and (task.reserved_bytes or vm.state.holds_memory):
@@ -259,7 +263,7 @@ class _Course:
         if self._cause is None:
             return
         cause = self._cause
-        if task is not None and task.kind is TaskKind.MEMORY_RESTART:
+        if task is not None and task.kind.restarts_vm:
             cause = cause._replace(kind=MarkKind.INTERRUPTION, title=cause.title_when_back)
         self._add_stop(cause.kind, cause.title, now_ns, is_lasting=True)
 
@@ -312,6 +316,8 @@ class _Course:
             return
         if self._may_run_since_ns is not None:
             self._run_again(self._may_run_since_ns)
+        elif self._cause is _RESET:
+            self._run_again(time_ns - nanoseconds(down_seconds))
         self._cause = cause
         self._stopped_ns = time_ns - nanoseconds(down_seconds)
         self._run_again(time_ns)

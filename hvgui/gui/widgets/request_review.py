@@ -10,6 +10,7 @@ from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QPushButton
 
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of
+from hvgui.cluster.results.last_partner_answer import LAST_PARTNER, led_by_last_partner
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
@@ -29,6 +30,7 @@ from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.forms.fields import Field, sentence
 from hvgui.requests.checks.memory_shortage import check_at
+from hvgui.requests.checks.partner_checks import with_joint_partner_warnings
 from hvgui.requests.core.problems import Problem, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
@@ -196,7 +198,9 @@ class RequestReview(QObject):
 
     def showing_plan(self, plan: CommandPlan) -> Iterator[None]:
         """Show the result of a check. Summing up thousands of warnings is a step of its own."""
-        warnings = _summed_up(map(_remark_of, plan.warnings))
+        going = tuple(request for request, _ in plan.going)
+        problems = with_joint_partner_warnings(self._context.cluster, going, plan.warnings)
+        warnings = _summed_up(map(_remark_of, problems))
         if len(plan.going) > STEPS:
             yield
         refusals = [problem for _, problem in plan.staying]
@@ -208,7 +212,6 @@ class RequestReview(QObject):
         if plan.going and self._context.past_reason:
             self._refuse(plan, Brief(self._context.past_reason, Rating.BAD))
             return
-        going = tuple(request for request, _ in plan.going)
         details = yield from self._finding_details(going)
         self.plan = plan
         self.ready = going
@@ -244,7 +247,7 @@ class RequestReview(QObject):
 
     def _brief_of(self, remarks: Sequence[Remark]) -> Brief:
         if remarks:
-            return brief_of(remarks[0].text, remarks[0].rating, remarks[1:])
+            return led_by_last_partner(brief_of(remarks[0].text, remarks[0].rating, remarks[1:]), remarks)
         # The checks only know what was read of a followed cluster, which isn't enough for green.
         if self.ready and not self._context.is_following:
             return Brief(self.summary(), Rating.GOOD)
@@ -377,6 +380,8 @@ def _sentences_about(field: Field[Any], refusals: Iterable[Problem]) -> str:
 def _remark_of(warning: Problem) -> Remark:
     if is_unknown(warning):
         return Remark(Rating.UNKNOWN, str(warning))
+    if warning.code == LAST_PARTNER:
+        return Remark(Rating.WARNING, str(warning), LAST_PARTNER)
     rating = Rating.BAD if does_damage(warning) else Rating.WARNING
     return Remark(rating, str(warning))
 

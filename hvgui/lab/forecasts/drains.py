@@ -18,7 +18,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, duration_text
 from hvgui.cluster.rules.knowledge.gaps import doubts, doubts_on_moving, gap_clause
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of, unmeasured_speed_text
-from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
+from hvgui.cluster.rules.vms.partners import controllers_on_one_node
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -150,11 +150,9 @@ def _message_and_brief(
 
 def _controllers_text(after: Cluster, moves: Sequence[Task]) -> str:
     """Return the note that the domain controllers all end on one node. A broken rule has a warning of its own."""
-    moved = (after.vms[task.vm] for task in moves if task.vm in after.vms)
-    if not any(may_be_controller(vm) and not vm.anti_affinity for vm in moved):
-        return ""
-    controllers = [vm for vm in after.vms.values() if vm.is_running and may_be_controller(vm)]
-    if len(controllers) < 2 or len({vm.owner for vm in controllers}) > 1:
+    moved = {task.vm for task in moves}
+    controllers = controllers_on_one_node(after)
+    if not any(vm.id in moved and not vm.anti_affinity for vm in controllers):
         return ""
     names = list_names([vm.name for vm in controllers])
     node = after.nodes[controllers[0].owner].name

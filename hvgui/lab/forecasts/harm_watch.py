@@ -26,10 +26,11 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.shutdown import ShutDownCluster
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, SaveVm, ShutDownVm, TurnOffVm
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
 
-_ASKED_STOPS = (ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResetVm, ApplySnapshot, RevertVm)
-_TASKS_OF_ASKED_STOPS = (TaskKind.SHUT_DOWN, TaskKind.SAVE, TaskKind.APPLY_SNAPSHOT)
+_ASKED_STOPS = (ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResetVm, RestartVm, ApplySnapshot, RevertVm)
+_TASKS_OF_ASKED_STOPS = (TaskKind.SHUT_DOWN, TaskKind.RESTART, TaskKind.SAVE, TaskKind.APPLY_SNAPSHOT)
 _RESTARTING_TASKS = (TaskKind.FAILOVER, TaskKind.MEMORY_RESTART, TaskKind.START)
 _TASKS_WITH_A_STOP = (TaskKind.QUICK_MIGRATION, TaskKind.MOVE, TaskKind.MEMORY_RESTART)
 _FAILED_STARTS = ("not-started", "start-failed")

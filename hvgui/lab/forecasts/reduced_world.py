@@ -13,6 +13,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.rules.vms.boots import may_storage_delay_boots
+from hvgui.cluster.rules.vms.partners import partners_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.engine.new_world import narrowed
 from hvgui.engine.saving import saved_world
@@ -50,7 +51,16 @@ def reduced_state(world: World, request: Asked, variant: Variant = Variant.AS_IT
 def _vms_that_matter(cluster: Cluster, request: Asked) -> frozenset[VmId]:
     if _may_boot_from_busy_storage(cluster, request):
         return frozenset(cluster.vms)
-    return frozenset(vm for node in sorted(nodes_that_matter(cluster, request)) for vm in cluster.vms_on(node))
+    vms = frozenset(vm for node in sorted(nodes_that_matter(cluster, request)) for vm in cluster.vms_on(node))
+    return vms | _partners_of_stopped_vms(cluster, request)
+
+
+def _partners_of_stopped_vms(cluster: Cluster, request: Asked) -> set[VmId]:
+    """Without its partners on other nodes, a VM would seem to be the last of them, or to have none."""
+    requests = request if isinstance(request, tuple) else (request,)
+    on_vms = (part for part in requests if getattr(part, "vm", None) in cluster.vms)
+    stopped = {vm for part in on_vms for stop in part.planned_stops(cluster) for vm in stop.vms}
+    return {partner for vm in stopped for partner in partners_of(cluster, cluster.vms[vm])}
 
 
 def _may_boot_from_busy_storage(cluster: Cluster, request: Asked) -> bool:

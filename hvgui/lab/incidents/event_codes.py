@@ -186,10 +186,15 @@ FILE_BEGAN = "file-began"
 """Another mark: the lab was saved without the history before this time."""
 OF_VM_GRAPHS = frozenset(
     {
+        "boot-began",
+        "boot-ended",
         "load-changed",
         "move-storage-succeeded",
         "paused",
         "reset",
+        "restart-cancelled",
+        "restart-failed",
+        "restart-succeeded",
         "restart-with-memory-cancelled",
         "restart-with-memory-failed",
         "restart-with-memory-succeeded",

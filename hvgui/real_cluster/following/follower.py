@@ -108,6 +108,8 @@ class Follower:
         self.configuration = ClusterRecord()
         """The cluster as imported from the full readings."""
         self.last: Update | None = None
+        self.recorded_states: LightReading | None = None
+        """The last poll of an earlier run of hvgui."""
         self.drained_vms = DrainedVms()
         self.logged_faults: Sequence[ReportedFault] = ()
         """The faults in the account of the logs, which is built on another thread.
@@ -154,6 +156,7 @@ class Follower:
     def continue_from(self, known: KnownCluster, imported: ClusterRecord) -> None:
         """Start from the last state in a recording, so that the changes since then get events."""
         self.known = known
+        self.recorded_states = known.states
         self._configuration_watch.changes(imported, 0)
 
     def on_full_reading(self, imported: ClusterRecord, time_ms: int, extent: ReadingExtent | None = None) -> None:

@@ -287,7 +287,7 @@ class SimulatedCluster:
         made_up_ms = self.now_ms - (3 + vm.id % 20) * 86_400_000
         self._started_ms[vm.id] = self._started_ms.get(vm.id, made_up_ms) or self.now_ms
         reading = replace(reading, started_ms=self._started_ms[vm.id])
-        if not vm.guest.integration_components:
+        if vm.is_booting or not vm.guest.integration_components:
             return replace(reading, heartbeat=GuestHeartbeat.NO_CONTACT, addresses=())
         return replace(reading, heartbeat=GuestHeartbeat.OK, addresses=(f"10.20.{vm.id // 200}.{10 + vm.id % 200}",))
 

@@ -1,16 +1,17 @@
-"""Finds the VMs that aren't up when Shut down and change would stop another one.
+"""Finds the VMs that aren't up when steps would stop another one.
 
-The journal only says which VMs to ask about, and which ones a step is about to stop. The latest reading says the rest.
+The latest reading says that. The journal only adds what other steps are about to do, and which VMs they have left off.
 """
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.recording.live_readings import VmReading
 from hvgui.exchange.recording.step_records import (
     INTERRUPTING_KINDS,
@@ -20,10 +21,10 @@ from hvgui.exchange.recording.step_records import (
     StepGoal,
 )
 from hvgui.real_cluster.following.follower import Update
-from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS, BootWatch
+from hvgui.real_cluster.steps.boot_watch import BootWatch, GuestTime, has_heartbeat
 from hvgui.real_cluster.steps.step_list import ExecutedStep, may_still_shut_down, unended_steps
+from hvgui.real_cluster.steps.vm_facts import SAME_START_MS
 
-_RECENT_MS = 3_600_000
 _STARTING_KINDS = (RealStepKind.START, RealStepKind.RESUME_VM)
 
 
@@ -44,6 +45,8 @@ class AbsentVm(NamedTuple):
     condition: str
     """The words that complete "The VM is ..."."""
     prospect: Prospect
+    is_certain: bool = True
+    """False: it may be up, but the reading doesn't show that."""
 
     @property
     def wait_sentence(self) -> str:
@@ -54,13 +57,28 @@ class AbsentVm(NamedTuple):
 class VmPresence:
     """Which VMs are up, as of one reading. VMs are given by Hyper-V's IDs."""
 
-    def __init__(self, steps: Sequence[ExecutedStep], update: Update, boots: BootWatch) -> None:
+    def __init__(
+        self,
+        steps: Sequence[ExecutedStep],
+        update: Update,
+        boots: BootWatch,
+        guest_time: GuestTime,
+        own_step_ids: Collection[str],
+    ) -> None:
+        """`own_step_ids` are the steps of whoever is asking. What those are about to do is left out."""
+        self.steps = steps
+        self.guest_time = guest_time
         self._update = update
         self._now_ms = update.reading.time_ms
         self._boots = boots
+        self._boot_ms = 1000 * (guest_time.seconds or update.record.profile.timings.boot_seconds)
         self._vms = {vm.id: vm for vm in update.reading.vms}
         self._unended = unended_steps(steps)
-        self._had_heartbeat: dict[str, bool] = {}
+        self._planned: dict[str, list[RealStepKind]] = {}
+        """The kinds of the other steps on each VM that are open, or yet to be sent."""
+        other_steps = (step for step in self._unended if step.sent.id not in own_step_ids)
+        for goal in (goal for step in other_steps for goal in _list_pending_goals(step)):
+            self._planned.setdefault(goal.vm, []).append(goal.kind)
         self.last_steps: dict[str, ExecutedStep] = {}
         """The last step that has stopped or started each VM, or has changed it in between."""
         self.interrupted: dict[str, ExecutedStep] = {}
@@ -73,8 +91,6 @@ class VmPresence:
     def _note(self, step: ExecutedStep) -> None:
         vm_id = step.sent.goal.vm
         self.last_steps[vm_id] = step
-        if step.sent.interrupts_vm:
-            self._had_heartbeat[vm_id] = step.sent.had_heartbeat
         if step.sent.goal.kind is RealStepKind.START and step.state is RealStepState.DONE:
             self.stopping_ids.discard(vm_id)
             self.interrupted.pop(vm_id, None)
@@ -94,54 +110,62 @@ class VmPresence:
     def expects_heartbeat(self, vm_id: str) -> bool:
         """Return whether a VM would only count as up with a heartbeat, if it were stopped now."""
         vm = self._vms.get(vm_id)
-        had_heartbeat = self._had_heartbeat.get(vm_id, False)
-        return vm is not None and self._boots.expects_heartbeat(vm, self._now_ms, had_heartbeat=had_heartbeat)
+        return vm is not None and self._boots.expects_heartbeat(vm, self._now_ms)
 
-    def find_absent(self, selected_ids: Collection[str], own_step_ids: Collection[str] = ()) -> list[AbsentVm]:
-        """Ask about the selected VMs, and about those of other steps. `own_step_ids` are those of who is asking."""
-        other_steps = (step for step in self._unended if step.sent.id not in own_step_ids)
-        planned: dict[str, list[RealStepKind]] = {}
-        for goal in (goal for step in other_steps for goal in _list_pending_goals(step)):
-            planned.setdefault(goal.vm, []).append(goal.kind)
-        ids_of_steps = set(self.stopping_ids)
-        ids_of_steps.update(vm_id for vm_id, step in self.interrupted.items() if step.has_open_failure)
-        ids_of_steps.update(vm_id for vm_id, step in self.last_steps.items() if self._still_matters(step))
-        ids_of_steps.update(vm_id for vm_id, kinds in planned.items() if set(kinds).intersection(INTERRUPTING_KINDS))
+    def list_vms_of_steps(self) -> set[str]:
+        """Return the VMs that other steps are stopping or restarting, or have left off."""
+        vm_ids = set(self.stopping_ids)
+        vm_ids.update(vm_id for vm_id, step in self.interrupted.items() if step.has_open_failure)
+        vm_ids.update(vm_id for vm_id, step in self.last_steps.items() if self._is_unfinished(step))
+        vm_ids.update(vm_id for vm_id, kinds in self._planned.items() if set(kinds).intersection(INTERRUPTING_KINDS))
         # The VM of an earlier step may have been deleted since.
-        asked_ids = {*selected_ids, *filter(self.is_listed, ids_of_steps)}
-        judged = (self._judge(vm_id, planned.get(vm_id, ())) for vm_id in asked_ids)
+        return set(filter(self.is_listed, vm_ids))
+
+    def find_absent(self, vm_ids: Iterable[str]) -> list[AbsentVm]:
+        """Return those of some VMs that aren't up, or are about to stop, by name."""
+        judged = map(self.judge, vm_ids)
         return sorted(filter(None, judged), key=lambda absent: (absent.name, absent.id))
 
     def as_read(self, vm_id: str) -> AbsentVm | None:
         """Return what the reading alone has against a VM. None: it's up."""
         vm = self._vms.get(vm_id)
         if vm is None:
-            return self._absent(vm_id, "missing from the last poll", Prospect.MAY_RETURN)
+            return self._absent(vm_id, "missing from the last poll", Prospect.MAY_RETURN, is_certain=False)
         is_silent = any(node.silence and node.name == vm.node for node in self._update.reading.nodes)
         if vm.state is None or vm.is_last_known or is_silent:
-            return self._absent(vm_id, "on a node that doesn't answer", Prospect.MAY_RETURN)
+            return self._absent(vm_id, "on a node that doesn't answer", Prospect.MAY_RETURN, is_certain=False)
         if vm.state is not VmState.RUNNING:
             return self._absent(vm_id, label(vm.state), _prospect_of_state(vm))
-        boot_seconds = self._update.record.profile.timings.boot_seconds
-        had_heartbeat = self._had_heartbeat.get(vm_id, False)
-        condition = self._boots.why_not_up(vm, self._now_ms, boot_seconds, had_heartbeat=had_heartbeat)
-        if not condition:
-            return None
-        is_overdue = self._boots.uptime_ms(vm, self._now_ms) > MAX_DOWNTIME_MS
-        return self._absent(vm_id, condition, Prospect.MAY_RETURN if is_overdue else Prospect.COMING_UP)
+        uptime_ms = self._boots.uptime_ms(vm, self._now_ms)
+        prospect = Prospect.MAY_RETURN if uptime_ms > self.guest_time.limit_ms else Prospect.COMING_UP
+        if self.expects_heartbeat(vm_id) and not has_heartbeat(vm):
+            return self._absent(vm_id, "running without a heartbeat", prospect)
+        if uptime_ms < self._boot_ms:
+            return self._absent(vm_id, self._describe_boot(), prospect, is_certain=False)
+        return None
 
-    def _still_matters(self, step: ExecutedStep) -> bool:
+    def _describe_boot(self) -> str:
+        if self.guest_time.seconds:
+            return f"still within the {format_seconds(self.guest_time.seconds)} that a guest needs"
+        return "still within its assumed boot"
+
+    def _is_unfinished(self, step: ExecutedStep) -> bool:
+        """Return whether the VM of a step is still to come back from it."""
         if step.is_open or (step.has_open_failure and (step.offers_start or step.sent.place is not None)):
             return True
         vm = self._vms.get(step.sent.goal.vm)
-        is_off = vm is not None and vm.state is not None and not vm.state.holds_memory
-        if step.closing is not None and step.closing.is_dismissed and is_off:
+        if vm is None or vm.state not in (VmState.STARTING, VmState.RUNNING):
             return False
         # A failure is closed when its VM runs again, whoever has started it.
-        return self._now_ms - (step.closing or step.end or step.sent).time_ms <= _RECENT_MS
+        ended_ms = (step.closing or step.end or step.sent).time_ms
+        started_ms = self._now_ms - self._boots.uptime_ms(vm, self._now_ms)
+        is_boot_of_step = step.sent.time_ms - SAME_START_MS <= started_ms <= ended_ms + SAME_START_MS
+        has_been_up = (self._boots.heard_ms(vm.id) or 0) >= started_ms + self._boot_ms
+        return is_boot_of_step and not has_been_up
 
-    def _judge(self, vm_id: str, planned_kinds: Sequence[RealStepKind]) -> AbsentVm | None:
-        """`planned_kinds` are those of the other steps on the VM that are open, or yet to be sent."""
+    def judge(self, vm_id: str) -> AbsentVm | None:
+        """Return what the reading and the other steps have against a VM. None: it's up, and stays so."""
+        planned_kinds = self._planned.get(vm_id, ())
         absent = self.as_read(vm_id)
         will_stop = any(kind in INTERRUPTING_KINDS for kind in planned_kinds)
         will_start = any(kind in (*_STARTING_KINDS, RealStepKind.RESET) for kind in planned_kinds)
@@ -154,10 +178,10 @@ class VmPresence:
             return self._absent(vm_id, "expected to stop because of an earlier step", Prospect.STAYS_DOWN)
         return absent
 
-    def _absent(self, vm_id: str, condition: str, prospect: Prospect) -> AbsentVm:
+    def _absent(self, vm_id: str, condition: str, prospect: Prospect, *, is_certain: bool = True) -> AbsentVm:
         read_name = self._vms[vm_id].name if self.is_listed(vm_id) else ""
         known_names = (vm.name for vm in self._update.configuration.vms if vm.guid.lower() == vm_id)
-        return AbsentVm(vm_id, read_name or next(known_names, "a VM"), condition, prospect)
+        return AbsentVm(vm_id, read_name or next(known_names, "a VM"), condition, prospect, is_certain)
 
 
 def _concerns_power(step: ExecutedStep) -> bool:

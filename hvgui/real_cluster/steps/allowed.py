@@ -23,6 +23,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 
 MAX_STEPS_AT_ONCE = 20
 """Each has a PowerShell of its own, and all have to reach their commands within two minutes."""
@@ -57,7 +58,9 @@ def split_into_steps(requests: Iterable[Request], cluster: Cluster) -> tuple[Req
     """
     steps: list[Request] = []
     for request in requests:
-        if isinstance(request, RestartWithMemory):
+        if isinstance(request, RestartVm):
+            steps += shut_down_and_change(request.vm, ())
+        elif isinstance(request, RestartWithMemory):
             steps += shut_down_and_change(request.vm, (request.change,))
         elif isinstance(request, ResizeVm) and request.vm in cluster.vms:
             changes = request.offline_requests(cluster.vms[request.vm])

@@ -21,7 +21,6 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
-    INTERRUPTING_KINDS,
     STOPPING_KINDS,
     RealStepKind,
     RealStepState,
@@ -35,13 +34,14 @@ from hvgui.lab.messages.step_progress import StepProgress
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
-from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
+from hvgui.real_cluster.steps.boot_watch import ASSUMED_GUEST_TIME, GuestTime
 from hvgui.real_cluster.steps.busy_storage import describe_busy_storage
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, recall_failures, steps_in_the_way
 from hvgui.real_cluster.steps.explanation import list_path_warnings
 from hvgui.real_cluster.steps.failure_checker import FailureChecker
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
+from hvgui.real_cluster.steps.live_partners import LivePartners, find_unnamed
 from hvgui.real_cluster.steps.own_copies import warn_of_own_copies
 from hvgui.real_cluster.steps.own_vm import warn_of_own_vm
 from hvgui.real_cluster.steps.permission import NOT_ALLOWED, Permission
@@ -53,7 +53,7 @@ from hvgui.real_cluster.steps.proposal import (
     requests_in,
     with_live_facts,
 )
-from hvgui.real_cluster.steps.second_try import SelectedVms
+from hvgui.real_cluster.steps.selected_vms import SelectedVms
 from hvgui.real_cluster.steps.senders import StepSender, signed_in_user
 from hvgui.real_cluster.steps.sequence import MADE_READ_ONLY, STOPPED_WAITING, SequenceStatus, StepSequence
 from hvgui.real_cluster.steps.sequence_end import end_earlier_sequences
@@ -67,6 +67,7 @@ from hvgui.real_cluster.steps.unfinished_shutdown import (
     warns_of_shutdown,
     why_not_turn_off,
 )
+from hvgui.requests.checks.partner_checks import warning_of
 from hvgui.requests.core.request import Request
 
 _T = TypeVar("_T")
@@ -166,6 +167,7 @@ class ChangeGate:
         seen_vms: SeenVms | None = None,
         *,
         is_preview: bool = False,
+        guest_time: GuestTime = ASSUMED_GUEST_TIME,
     ) -> Future[StepProposal]:
         """Return a proposal from a new reading. `values` answer the step's questions. Nothing is sent.
 
@@ -173,7 +175,12 @@ class ChangeGate:
         the dialog has read them. Without them, a request means its VM as it was when the gate first got that request.
         """
         query = Preparation(
-            requests_in(requested), dict(values or {}), frozenset(selected_vms), dict(seen_vms or {}), is_preview
+            requests_in(requested),
+            dict(values or {}),
+            frozenset(selected_vms),
+            dict(seen_vms or {}),
+            is_preview,
+            guest_time,
         )
         return self._post(query.answer, partial(self._prepare, query))
 
@@ -183,9 +190,11 @@ class ChangeGate:
         values: Mapping[str, str] | None = None,
         selected_vms: Collection[VmId] = (),
         seen_vms: SeenVms | None = None,
+        *,
+        guest_time: GuestTime = ASSUMED_GUEST_TIME,
     ) -> Future[StepProposal]:
         """Like `prepare`, but for a read-only cluster. A preview can never be sent, even if changes get allowed."""
-        return self.prepare(requested, values, selected_vms, seen_vms, is_preview=True)
+        return self.prepare(requested, values, selected_vms, seen_vms, is_preview=True, guest_time=guest_time)
 
     def describe_wait(self, answer: Future[StepProposal]) -> str:
         """Return a sentence on what a proposal waits for that `go_on` would skip, or an empty text."""
@@ -261,7 +270,7 @@ class ChangeGate:
             self._require_allowed_and_recorded()
         status = self._session.following
         last = self._session.follower.last
-        if last is None or not status.is_connected or self._age_ms(last.reading.time_ms) > MAX_READING_AGE_MS:
+        if last is None or not self._is_present(last):
             raise LabError(f"Nothing is sent while {status.cluster} doesn't answer. Wait until it's back.")
         cluster = Cluster(last.record)
         if why_not := why_not_together(requests, cluster) or self.why_withheld(split_into_steps(requests, cluster)):
@@ -271,6 +280,9 @@ class ChangeGate:
         for request in split_into_steps(requests, cluster):
             self._require_settings_read(request, cluster)
         return last, cluster
+
+    def _is_present(self, last: Update) -> bool:
+        return self._session.following.is_connected and self._age_ms(last.reading.time_ms) <= MAX_READING_AGE_MS
 
     def _require_settings_read(self, request: Request, cluster: Cluster) -> None:
         # The window opens before the settings are read. Until then, they are assumed or those of a recording.
@@ -371,10 +383,10 @@ class ChangeGate:
         self._simulate(requests, last, cluster, query.values, query.answer, finish)
 
     def _selection(self, query: Preparation, last: Update, cluster: Cluster) -> SelectedVms:
-        return SelectedVms(query.concerned_vms, cluster, self._journal.presence(last))
+        return SelectedVms(query.concerned_vms, cluster, self._journal.presence(last, query.guest_time))
 
     def _describe_awaited_vm(self, query: Preparation, last: Update, cluster: Cluster) -> str:
-        if last.reading.time_ms - query.asked_ms > MAX_DOWNTIME_MS:
+        if last.reading.time_ms - query.asked_ms > query.guest_time.limit_ms:
             return ""
         selection = self._selection(query, last, cluster)
         awaited = selection.find_awaited(selection.put_first(query.requests, query.selected_vms))
@@ -413,9 +425,9 @@ class ChangeGate:
         proposal = with_live_facts(proposal, cluster)
         requests = [part.request for part in proposal.every_step]
         selection = self._selection(query, last, cluster)
-        named_ids = frozenset(absent.id for absent, _ in selection.find_overlaps(requests))
-        proposal = replace(proposal, selected_vms=frozenset(selection.by_guid), named_absent_vms=named_ids)
-        remarks = (*selection.warn(requests), *self._warnings(proposal, cluster), *proposal.step.remarks)
+        proposal = _with_facts_on_other_vms(proposal, selection, query.guest_time)
+        absences = selection.warn(requests, proposal.last_partners)
+        remarks = (*absences, *self._warnings(proposal, cluster), *proposal.step.remarks)
         failures = tuple(recall_failures((part.goal for part in proposal.every_step), self.steps))
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks), earlier_failures=failures)
         busy_storage = describe_busy_storage(proposal, cluster, last.reading, self.steps)
@@ -490,12 +502,15 @@ class ChangeGate:
         return last, cluster, other_change
 
     def _send_confirmed(self, proposal: StepProposal, last: Update, answer: Future[str]) -> None:
+        if unnamed := self._warn_of_unnamed_partner(proposal.all_steps, proposal, last):
+            raise LabError(f"Nothing was sent, because there is a new warning. {unnamed} Check again.")
         if not proposal.followers:
             self._send(proposal, last, answer)
             return
         sequence = StepSequence(self._journal, proposal, last)
         if (absent := sequence.find_absent_vm(last)) is not None:
             raise LabError(f"Nothing was sent, because {absent.name} is {absent.condition}. Check again.")
+        self._journal.boots.forget_heartbeats(proposal.vms_without_heartbeat)
         # It's listed first, so that a `forbid` on another thread can't fall between the check and the listing.
         self._sequences.append(sequence)
         try:
@@ -503,6 +518,14 @@ class ChangeGate:
         finally:
             if not self._journal.has_step(proposal.id):
                 self._sequences.remove(sequence)
+
+    def _warn_of_unnamed_partner(self, steps: Sequence[StepProposal], confirmed: StepProposal, last: Update) -> str:
+        """Return the warning that these steps would stop a last partner, unless their confirmation has had it."""
+        own_ids = [part.id for part in confirmed.every_step]
+        presence = self._journal.presence(last, confirmed.guest_time, own_ids)
+        now = LivePartners(Cluster(last.record), presence).find_last(steps)
+        unnamed = find_unnamed(now, confirmed.last_partners)
+        return "" if unnamed is None else warning_of(unnamed).message
 
     def _send_next(self, sequence: StepSequence) -> Future[str]:
         answer: Future[str] = Future()
@@ -513,27 +536,50 @@ class ChangeGate:
         """Forecast a later step of a sequence on the last reading, and send it if it's still what was confirmed."""
         steps = sequence.steps_to_check()
         requests = tuple(step.request for step in steps)
+        if self._has_to_wait(sequence, requests):
+            resolve_future(answer, "")
+            return
         last, cluster = self._checked_reading(requests)
+        if change := sequence.why_changed_by_others(cluster):
+            raise LabError(change)
         now = ForecastBasis(requests[0], cluster)
         at_confirmation = ForecastBasis(requests[0], sequence.confirmed_cluster)
         if sequence.stops_vm_next and (trouble := at_confirmation.new_trouble(now)):
             raise LabError(f"No further VM was stopped, because {trouble} since you confirmed the steps.")
 
         def send_if_same(forecast: StepProposal) -> None:
-            if not sequence.is_next_due(self._session.follower.last or last):
+            # The forecast has taken a moment.
+            is_due = sequence.is_next_due(self._session.follower.last or last)
+            if not is_due or self._has_to_wait(sequence, requests, now):
                 resolve_future(answer, "")  # A later reading decides whether it's checked again.
                 return
             fresh = replace(with_live_facts(forecast, cluster), id=steps[0].id)
             if why_not := sequence.why_stopped or why_not_as_confirmed(fresh, sequence, cluster):
                 raise LabError(why_not)
-            _, newest_cluster = self._checked_reading(requests)  # The forecast has taken a moment.
-            if sequence.has_vm_to_bring_back and now.new_trouble(ForecastBasis(requests[0], newest_cluster)):
-                self._check_next(sequence, answer)  # Only another forecast tells whether that concerns this VM.
-                return
-            newest, _, _ = self._recheck(_ProposalBasis(fresh, last.reading, cluster, {}, last.configuration))
+            basis = _ProposalBasis(fresh, last.reading, cluster, {}, last.configuration)
+            newest, newest_cluster, _ = self._recheck(basis)
+            if change := sequence.why_changed_by_others(newest_cluster):
+                raise LabError(change)
+            if unnamed := self._warn_of_unnamed_partner((fresh,), sequence.confirmed, newest):
+                raise LabError(f"There is a new warning. {unnamed}")
             self._send_in_sequence(sequence, fresh, newest, answer)
 
         self._simulate(requests, last, cluster, {}, answer, send_if_same)
+
+    def _has_to_wait(
+        self, sequence: StepSequence, requests: Sequence[Request], basis: ForecastBasis | None = None
+    ) -> bool:
+        """Return whether a step that brings a VM back is put off to a later reading. Any other one would be refused.
+
+        `basis` is that of its forecast. Only another forecast tells whether a change since then concerns this VM.
+        """
+        last = self._session.follower.last
+        if last is None or sequence.why_stopped or not sequence.has_vm_to_bring_back:
+            return False
+        cluster = Cluster(last.record)
+        if not self._is_present(last) or any(step.is_open for step in steps_in_the_way(requests, cluster, self.steps)):
+            return True
+        return basis is not None and bool(basis.refusing_change(ForecastBasis(requests[0], cluster)))
 
     def _send_in_sequence(self, sequence: StepSequence, step: StepProposal, last: Update, answer: Future[str]) -> None:
         try:
@@ -541,7 +587,7 @@ class ChangeGate:
         finally:
             # The journal also lists a step that couldn't be written to the disk, as one that has failed.
             if self._journal.has_step(step.id):
-                sequence.note_sent()
+                sequence.note_sent(Cluster(last.record))
 
     def _send(
         self, proposal: StepProposal, last: Update, answer: Future[str], place: SequencePlace | None = None
@@ -561,7 +607,6 @@ class ChangeGate:
     def _as_sent(self, proposal: StepProposal, last: Update, place: SequencePlace | None) -> SentStep:
         state = next((vm.state for vm in last.reading.vms if vm.id == proposal.goal.vm), None)
         is_on = state is not None and state.holds_memory
-        interrupts_vm = proposal.goal.kind in INTERRUPTING_KINDS
         return SentStep(
             self._now_ms(),
             proposal.id,
@@ -576,9 +621,22 @@ class ChangeGate:
             stops_vm=is_on and proposal.goal.kind in STOPPING_KINDS,
             keeps_failure=True,
             range_seconds=proposal.step.forecast.range_seconds,
-            had_heartbeat=interrupts_vm and self._journal.presence(last).expects_heartbeat(proposal.goal.vm),
+            had_heartbeat=self._journal.boots.heard_ms(proposal.goal.vm) is not None,
             path_warnings=list_path_warnings(() if proposal.forecast is None else proposal.forecast.problems),
         )
+
+
+def _with_facts_on_other_vms(proposal: StepProposal, selection: SelectedVms, guest_time: GuestTime) -> StepProposal:
+    """Return a proposal with what its confirmation says of the selected VMs and of partners."""
+    requests = [part.request for part in proposal.every_step]
+    return replace(
+        proposal,
+        selected_vms=frozenset(selection.by_guid),
+        named_absent_vms=frozenset(absent.id for absent, _ in selection.find_overlaps(requests)),
+        last_partners=selection.partners.find_last(proposal.every_step),
+        vms_without_heartbeat=frozenset(vm.guid.lower() for vm in selection.list_without_heartbeat(requests)),
+        guest_time=guest_time,
+    )
 
 
 def _outdated_by(change: str) -> LabError:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import queue
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from itertools import takewhile
 
 from msgspec.structs import replace
@@ -30,7 +30,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.absent_vms import VmPresence
-from hvgui.real_cluster.steps.boot_watch import BootWatch
+from hvgui.real_cluster.steps.boot_watch import ASSUMED_GUEST_TIME, BootWatch, GuestTime
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
 from hvgui.real_cluster.steps.failures import find_fixed_failures
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
@@ -48,9 +48,9 @@ class StepJournal:
         self.steps: tuple[ExecutedStep, ...] = ()
         self.has_earlier_steps = False
         self.progress = ProgressWatch(session)
+        self.boots = BootWatch()
         self._session = session
         self._find_script = find_script
-        self._boots = BootWatch()
         self._by_id: dict[str, ExecutedStep] = {}
         self._open: dict[str, OpenStep] = {}
         self._results: queue.SimpleQueue[tuple[str, ScriptResult]] = queue.SimpleQueue()
@@ -96,9 +96,11 @@ class StepJournal:
         """Return a step that was sent."""
         return self._by_id[step_id]
 
-    def presence(self, update: Update) -> VmPresence:
-        """Return which VMs are up in a reading."""
-        return VmPresence(self.steps, update, self._boots)
+    def presence(
+        self, update: Update, guest_time: GuestTime = ASSUMED_GUEST_TIME, own_step_ids: Collection[str] = ()
+    ) -> VmPresence:
+        """Return which VMs are up in a reading. `own_step_ids` are the steps of whoever is asking."""
+        return VmPresence(self.steps, update, self.boots, guest_time, own_step_ids)
 
     def finish_sequence(self, step_id: str) -> None:
         """Record that the VM is up for which the last step of a sequence has waited."""
@@ -188,7 +190,7 @@ class StepJournal:
         """Check each open step against a light reading, and end those whose result is now known."""
         if not self.has_earlier_steps:
             self._load_earlier_steps(self._session.past.steps())
-        self._boots.on_reading(update.reading)
+        self.boots.on_reading(update.reading)
         open_steps = [step.sent for step in self._open.values()]
         for step in list(self._open.values()):
             if step.stopwatch is not None:
@@ -206,7 +208,7 @@ class StepJournal:
         place = step.sent.place
         if place is None or step.missed_goals or step.offers_start:
             return False
-        presence = self.presence(update)
+        presence = self.presence(update, GuestTime(place.guest_seconds))
         return presence.is_listed(place.started_vm) and presence.as_read(place.started_vm) is not None
 
     def _judge(self, step: OpenStep, update: Update) -> None:
@@ -284,12 +286,23 @@ class StepJournal:
         self._by_id = carried_steps(records)
         self.steps = tuple(self._by_id.values())
         self.has_earlier_steps = True
+        self._load_earlier_heartbeats()
         for known in self.steps:
             if known.is_open:
                 self._reopen(known)
             if known.is_open or known.is_abandoned:
                 self._find_script(known.sent.id, self.listener_for(known.sent.id))
         self.record_results()
+
+    def _load_earlier_heartbeats(self) -> None:
+        """A guest that has answered an earlier run of hvgui may be booting now."""
+        if (recorded := self._session.follower.recorded_states) is not None:
+            self.boots.note_heartbeats(recorded)
+        telling = (step.sent for step in self.steps if step.sent.interrupts_vm or step.sent.had_heartbeat)
+        last_steps = {sent.goal.vm: sent for sent in telling}
+        for vm_id, sent in last_steps.items():
+            if sent.had_heartbeat:
+                self.boots.note_earlier_heartbeat(vm_id, sent.time_ms)
 
     def _reopen(self, known: ExecutedStep) -> None:
         step = OpenStep(known.sent, quiet_from_ms=self._session.live.recording_clock.now_ms())

@@ -47,6 +47,19 @@ def warn_of_own_copies(
             )
 
 
+def with_own_copies_marked(cluster: Cluster, steps: Sequence[ExecutedStep]) -> Cluster:
+    """Return the cluster with the identity of its original for each copy that a step has made. No reading has that."""
+    copying_steps = [step for step in steps if step.sent.goal.original]
+    if not copying_steps:
+        return cluster
+    marked = cluster.fork()
+    for step in copying_steps:
+        for vm in cluster.vms.values():
+            if _has_created(step, vm):
+                marked.put(replace(vm, guest=replace(vm.guest, identity=step.sent.goal.original)))
+    return marked
+
+
 def _joins_network(step: StepProposal, cluster: Cluster) -> bool:
     vm = step.rehearsed_vm
     if vm is None or not any(switch_name(cluster, adapter) for adapter in vm.adapters):

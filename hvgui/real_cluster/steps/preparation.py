@@ -20,10 +20,11 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.real_cluster.following.live_cluster import LiveCluster
 from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE, restarted_vms, vm_id_of
+from hvgui.real_cluster.steps.boot_watch import GuestTime
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
 from hvgui.real_cluster.steps.permission import loses_something
 from hvgui.real_cluster.steps.proposal import StepProposal
-from hvgui.real_cluster.steps.second_try import SelectedVms, why_not_start
+from hvgui.real_cluster.steps.selected_vms import SelectedVms, why_not_start
 from hvgui.real_cluster.steps.stale_requests import takes_change_back
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
@@ -41,6 +42,7 @@ class Preparation:
     seen_vms: dict[VmId, VirtualMachine]
     """The VMs of the requests, as the user has seen them."""
     is_preview: bool
+    guest_time: GuestTime
     answer: Future[StepProposal] = field(default_factory=Future)
     asked_ms: int = 0
     awaited: str = ""

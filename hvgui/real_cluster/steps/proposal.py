@@ -12,6 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.rules.vms.partners import LastPartners
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import nanoseconds
@@ -32,6 +33,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.process_pool import ProgressCallback
 from hvgui.real_cluster.steps.allowed import is_sequence, objections, objections_to_step
+from hvgui.real_cluster.steps.boot_watch import ASSUMED_GUEST_TIME, GuestTime
 from hvgui.real_cluster.steps.cautions import other_migrations_warning
 from hvgui.real_cluster.steps.difference.changes import RehearsedStep, find_differences
 from hvgui.real_cluster.steps.difference.duration import StepDuration, duration_in
@@ -99,6 +101,11 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """Hyper-V's IDs of the VMs that it's about, even if they need no change."""
     named_absent_vms: frozenset[str] = frozenset()
     """The IDs of the VMs of which it says that they may be unavailable meanwhile. Its steps wait for all others."""
+    last_partners: tuple[LastPartners, ...] = ()
+    """The groups of which it says that no VM stays up. No other group's last VM is stopped."""
+    vms_without_heartbeat: frozenset[str] = frozenset()
+    """The IDs of the VMs of which it says that their heartbeat isn't waited for."""
+    guest_time: GuestTime = ASSUMED_GUEST_TIME
 
     @property
     def every_step(self) -> tuple[StepProposal, ...]:

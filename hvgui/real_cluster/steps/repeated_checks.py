@@ -72,7 +72,7 @@ def repeat_checks(request: Request, cluster: Cluster) -> tuple[RecheckState, tup
 
 def _find_warnings_of_next_start(request: Request, cluster: Cluster) -> set[Problem]:
     """A stop warns of what endangers the VM's next start, which can't have made the stop fail."""
-    if not isinstance(request, ShutDownVm | TurnOffVm | SaveVm):
+    if not isinstance(request, ShutDownVm | TurnOffVm | SaveVm) or request.vm not in cluster.vms:
         return set()
     effects = tuple(request.effects(cluster))
     of_stop = (effect for effect in effects if effect.action is not RequestAction.START)

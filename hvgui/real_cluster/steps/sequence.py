@@ -1,6 +1,7 @@
 """Steps that are confirmed together and sent one after the other, such as those of Shut down and change.
 
 A VM that was shut down for a change is up before the next one is stopped, and before the sequence ends.
+After a *hiccup*, which is a missed poll or a move of its VM, a sequence only finishes the VM that it has shut down.
 What is still to be sent is only kept in memory, so no later run of hvgui can go on with it.
 """
 
@@ -11,18 +12,31 @@ from concurrent.futures import Future
 from itertools import takewhile
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.recording.step_records import STOPPING_KINDS, RealStepKind, RealStepState, SequencePlace, StepCause
+from hvgui.exchange.recording.step_records import (
+    STOPPING_KINDS,
+    RealStepKind,
+    RealStepState,
+    SequencePlace,
+    StepCause,
+    StepGoal,
+)
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.steps.absent_vms import AbsentVm, Prospect
-from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
+from hvgui.real_cluster.steps.allowed import vm_id_of
 from hvgui.real_cluster.steps.evidence import GoalInReading
+from hvgui.real_cluster.steps.foreign_changes import name_foreign_change
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
+from hvgui.real_cluster.steps.live_partners import LivePartners
 from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.sequence_end import RESTARTED, end_when_up
 from hvgui.real_cluster.steps.settling import READ_AGAIN_MS
@@ -35,6 +49,8 @@ STOPPED_WAITING = "Stop waiting was selected."
 _LOST_CONTACT = "The connection was lost meanwhile."
 _TOO_LATE = "The VM stayed busy, or its settings couldn't be read, for 15 minutes."
 _NO_FURTHER_VM = "No further VM was stopped, because"
+_STATES_WHILE_OFF = (VmState.OFF, VmState.CRITICAL)
+"""A VM that is off shows as critical while its storage is away."""
 _WHOLE_NODE = (Topic.NODE, Topic.VMS)
 
 SendNext = Callable[["StepSequence"], Future[str]]
@@ -69,11 +85,15 @@ class StepSequence:
         self._waiting = list(confirmed.every_step)
         self._sending: Future[str] | None = None
         self._stops_after_vm = False
+        self._hiccup = ""
+        """A sentence on the first hiccup."""
+        self._cluster_at_last_step: Cluster | None = None
+        """The cluster on which the last step was sent. None: the settings of its VM hadn't been read again."""
         self._awaited = ""
         self._asked_for_settings_ms = 0
         self._answered_ms = last.reading.time_ms
         self._silent_ms = 0
-        """When a reading last lacked the node of the step that is running or due."""
+        """When a reading last lacked the cluster, or the node of the step that is running or due."""
 
     @property
     def is_over(self) -> bool:
@@ -84,7 +104,8 @@ class StepSequence:
     @property
     def status(self) -> SequenceStatus:
         """What the window shows of it."""
-        return SequenceStatus(self.step_ids, bool(self.why_stopped), self._stops_after_vm, self._awaited)
+        stops_after_vm = self._stops_after_vm or bool(self._hiccup)
+        return SequenceStatus(self.step_ids, bool(self.why_stopped), stops_after_vm, self._awaited)
 
     def stop(self, reason: str) -> None:
         """Send nothing more. The step that is running goes on."""
@@ -131,24 +152,45 @@ class StepSequence:
             earlier_titles=tuple(step.step.title for step in self._sent),
             later_goals=tuple(step.goal for step in later),
             started_vm=started_vms[-1] if started_vms else "",
+            guest_seconds=self.confirmed.guest_time.seconds,
         )
 
-    def note_sent(self) -> None:
-        """Note that the next step has been recorded as sent."""
+    def note_sent(self, cluster: Cluster) -> None:
+        """Note that the next step has been recorded as sent, on this cluster."""
         self._sent.append(self._waiting.pop(0))
         self._awaited = ""
+        sent = self.last_step.sent
+        is_read = sent.time_ms - self._journal.settings_read_ms(sent.goal) <= MAX_PAUSE_MS
+        self._cluster_at_last_step = cluster if is_read else None
+
+    def why_changed_by_others(self, cluster: Cluster) -> str:
+        """Return that somebody else has changed the VM that is to be brought back, or an empty text."""
+        before = self._cluster_at_last_step
+        if before is None or not self.has_vm_to_bring_back:
+            return ""
+        goal = self._sent[-1].goal
+        if subject := name_foreign_change(goal, before, cluster):
+            return f"Somebody else has changed the {subject} of {self._name_of(goal)} meanwhile."
+        return ""
 
     def on_update(self, update: Update, send_next: SendNext) -> None:
         """Send the next step if the last one is done, or record that nothing follows it."""
         self._note_sending()
         last = self.last_step
         self._note_contact(last, update)
-        if last.end is None or last.is_open or self._sending is not None or not update.reading.cluster_answers:
+        self._note_moves(update)
+        self._note_takeover(last, update)
+        if not update.reading.cluster_answers:
+            self._awaited = f"hvgui waits for an answer from {update.configuration.name}."
+            return
+        if last.end is None or last.is_open or self._sending is not None:
+            self._awaited = ""
             return
         if last.state is not RealStepState.DONE:
             self._break("", update)
         elif not last.expects_next or self._has_finished_last_vm:
-            self._awaited = end_when_up(self._journal, last, update)
+            why_cut_short = "" if self._stops_after_vm else self._hiccup
+            self._awaited = end_when_up(self._journal, last, update, why_cut_short)
         elif why_ended := self.why_stopped or self._why_given_up(last.end.time_ms, update):
             self._break(why_ended, update)
         else:
@@ -161,12 +203,14 @@ class StepSequence:
         return not self._has_finished_last_vm and not self._describe_wait(update)
 
     def find_absent_vm(self, update: Update) -> AbsentVm | None:
-        """Return a VM without which the next step mustn't stop its own for a change. Other stops never wait."""
+        """Return a partner or a selected VM that the next step's restart waits for. Other stops never wait."""
         vm = self._waiting[0].goal.vm
         if not self.stops_vm_next or vm not in _vms_of(self._waiting, RealStepKind.START):
             return None
         accepted_ids = self.confirmed.named_absent_vms - _vms_of(self._sent, RealStepKind.START)
-        all_absent = self._journal.presence(update).find_absent(self.confirmed.selected_vms, self.step_ids)
+        presence = self._journal.presence(update, self.confirmed.guest_time, self.step_ids)
+        partner_ids = LivePartners(Cluster(update.record), presence).ids_for(vm_id_of(self._waiting[0].request))
+        all_absent = presence.find_absent(self.confirmed.selected_vms | partner_ids)
         # A booting guest refuses a shutdown. The confirmation has waited for the first one.
         is_booting = any(absent.id == vm and absent.prospect is Prospect.COMING_UP for absent in all_absent)
         if not is_booting or not self._sent:
@@ -176,23 +220,53 @@ class StepSequence:
 
     @property
     def _has_finished_last_vm(self) -> bool:
+        if self._hiccup:
+            return not self.has_vm_to_bring_back
         return self._stops_after_vm and self._waiting[0].goal.vm != self._sent[-1].goal.vm
 
     def _note_contact(self, last: ExecutedStep, update: Update) -> None:
-        """Stop after a lost connection. A node that is silent while the cluster answers gets some time."""
+        """Note a missed poll, and stop if the cluster or the node of the step stays silent for too long."""
         reading = update.reading
         is_unknown = last.end is not None and last.state is RealStepState.UNKNOWN
         is_only_silence = last.end is not None and last.end.cause is StepCause.NO_ANSWER
-        if not reading.cluster_answers or (is_unknown and not is_only_silence):
+        if is_unknown and not is_only_silence:
             self.stop(_LOST_CONTACT)
+        if not reading.cluster_answers:
+            self._hiccup = self._hiccup or _LOST_CONTACT
         goal = last.sent.goal if last.is_open or not self._waiting else self._waiting[0].goal
-        seen = GoalInReading(goal, reading, update.configuration)
-        if seen.is_answered:
-            self._answered_ms = reading.time_ms
-            return
-        self._silent_ms = reading.time_ms
+        seen = _find_in(update, goal)
+        # This also holds for the first answer after a time without any poll, such as while the computer slept.
         if reading.time_ms - self._answered_ms > MAX_PAUSE_MS:
             self.stop(f"There was no answer from {_silent_names(seen)} for 15 minutes.")
+        if seen.is_answered:
+            self._answered_ms = reading.time_ms
+        else:
+            self._silent_ms = reading.time_ms
+
+    def _note_moves(self, update: Update) -> None:
+        """Note if the VM whose turn it is, or the next one, has left the node on which it was confirmed."""
+        if not self._waiting or self._hiccup:
+            return
+        for goal in (self._sent[-1].goal, self._waiting[0].goal):
+            node = _find_in(update, goal).goal.node
+            if node != goal.node and not self._hiccup:
+                self._hiccup = f"{self._name_of(goal)} was moved to {node} meanwhile."
+
+    def _note_takeover(self, last: ExecutedStep, update: Update) -> None:
+        """Stop if somebody else has started or deleted the VM that the sequence has shut down."""
+        if not self._waiting or not self.has_vm_to_bring_back:
+            return
+        seen = _find_in(update, self._waiting[0].goal)
+        if not seen.is_answered or (last.sent.stops_vm and last.state is not RealStepState.DONE):
+            return
+        name = self._name_of(seen.goal)
+        if seen.vm is None and seen.configured_vm is None:
+            self.stop(f"Somebody else has deleted {name} meanwhile.")
+        elif seen.vm is not None and seen.vm.state not in _STATES_WHILE_OFF:
+            self.stop(f"Somebody else has started {name} meanwhile.")
+
+    def _name_of(self, goal: StepGoal) -> str:
+        return next(vm.name for vm in self.confirmed_cluster.vms.values() if vm.guid.lower() == goal.vm)
 
     def _note_sending(self) -> None:
         sending = self._sending
@@ -205,23 +279,39 @@ class StepSequence:
             self.stop(str(error) if isinstance(error, LabError) else f"Its check has failed: {error!r}.")
 
     def _name_silent_nodes(self, update: Update) -> str:
-        seen = GoalInReading(self._waiting[0].goal, update.reading, update.configuration)
+        seen = _find_in(update, self._waiting[0].goal)
         return "" if seen.is_answered else _silent_names(seen)
 
     def _describe_wait(self, update: Update) -> str:
         if nodes := self._name_silent_nodes(update):
             return f"hvgui waits for an answer from {nodes}."
+        if self.has_vm_to_bring_back:
+            return self._describe_coming_move(update)
         absent = self.find_absent_vm(update)
         return "" if absent is None else absent.wait_sentence
+
+    def _describe_coming_move(self, update: Update) -> str:
+        """Return that the cluster is about to move the VM that is off. A step would then look for it in vain."""
+        seen = _find_in(update, self._waiting[0].goal)
+        name = self._name_of(seen.goal)
+        if seen.vm is None:
+            return f"hvgui waits until a poll shows {name} again."
+        if seen.node is not None and seen.node.state is NodeState.DOWN:
+            return f"hvgui waits until {name} is on a node that is up."
+        is_clustered = seen.configured_vm is not None and seen.configured_vm.highly_available
+        if is_clustered and seen.node is not None and seen.node.drain is DrainState.IN_PROGRESS:
+            return f"hvgui waits until the drain of {seen.node.name} has moved {name}."
+        return ""
 
     def _why_given_up(self, done_ms: int, update: Update) -> str:
         """Return why the next step is no longer waited for, or an empty text."""
         now_ms = update.reading.time_ms
-        is_late = now_ms - done_ms > MAX_PAUSE_MS
+        guest_time = self.confirmed.guest_time
+        is_late = now_ms - done_ms > (MAX_PAUSE_MS if self.has_vm_to_bring_back else guest_time.limit_ms)
         last_vm = self._sent[-1].goal.vm
         first_on_vm = self._journal.step_with_id(next(step.id for step in self._sent if step.goal.vm == last_vm))
         follows_restart = self.stops_vm_next and last_vm in _vms_of(self._sent, RealStepKind.START)
-        is_slow = follows_restart and now_ms - first_on_vm.sent.time_ms > MAX_DOWNTIME_MS
+        is_slow = follows_restart and now_ms - first_on_vm.sent.time_ms > guest_time.limit_ms
         absent = self.find_absent_vm(update)
         if absent is not None and absent.prospect is Prospect.STAYS_DOWN:
             return f"{_NO_FURTHER_VM} {absent.name} was {absent.condition}."
@@ -230,13 +320,17 @@ class StepSequence:
         if nodes := self._name_silent_nodes(update):
             return f"hvgui has stopped, because {nodes} didn't answer within 15 minutes."
         if absent is not None:
-            return f"{_NO_FURTHER_VM} {absent.name} wasn't up within 15 minutes. It was {absent.condition}."
-        return f"{_NO_FURTHER_VM} the steps of the one before took more than 15 minutes." if is_slow else _TOO_LATE
+            return (
+                f"{_NO_FURTHER_VM} {absent.name} wasn't up within {guest_time.limit_text}. It was {absent.condition}."
+            )
+        if is_slow:
+            return f"{_NO_FURTHER_VM} the steps of the one before took more than {guest_time.limit_text}."
+        return _TOO_LATE
 
     def _is_ready(self, last: ExecutedStep, done_ms: int, update: Update) -> bool:
         """Return whether the next step's VM is idle, and its settings were read after the last step and any silence."""
-        goal = self._waiting[0].goal
-        seen = GoalInReading(goal, update.reading, update.configuration)
+        seen = _find_in(update, self._waiting[0].goal)
+        goal = seen.goal
         if kind_of(last.sent.goal).is_in_progress(seen) or kind_of(goal).is_in_progress(seen):
             return False
         needed_ms = max(done_ms, self._silent_ms + 1)
@@ -260,7 +354,18 @@ class StepSequence:
         self._journal.break_sequence(self._sent[-1].id, reason, update.reading)
 
 
+def _find_in(update: Update, goal: StepGoal) -> GoalInReading:
+    """Return a goal in a reading, with the node that its VM has now."""
+    nodes = (vm.node for vm in update.reading.vms if vm.id == goal.vm)
+    node = next(nodes, goal.node)
+    if node.casefold() != goal.node.casefold():
+        goal = replace(goal, node=node)
+    return GoalInReading(goal, update.reading, update.configuration)
+
+
 def _silent_names(seen: GoalInReading) -> str:
+    if not seen.silent_nodes and (seen.is_answered or not seen.reading.cluster_answers):
+        return seen.configuration.name
     return list_names(seen.silent_nodes or (seen.goal.node,))
 
 

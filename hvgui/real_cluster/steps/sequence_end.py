@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from hvgui.exchange.recording.step_records import RealStepState
+from hvgui.exchange.recording.step_records import RealStepState, SequencePlace
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.steps.absent_vms import Prospect
-from hvgui.real_cluster.steps.boot_watch import MAX_DOWNTIME_MS
+from hvgui.real_cluster.steps.boot_watch import GuestTime
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.step_list import ExecutedStep, last_steps_of_sequences
 
@@ -16,23 +16,28 @@ _STOPPED_AFTER_VM = "Stop after this VM was selected."
 _STOPPED_BY_LATER_STEP = "A later step has stopped the VM before it was up."
 
 
-def end_when_up(journal: StepJournal, last: ExecutedStep, update: Update) -> str:
-    """End a sequence once the last VM that it has started is up, or won't be. Until then, return what it waits for."""
+def end_when_up(journal: StepJournal, last: ExecutedStep, update: Update, why_cut_short: str = "") -> str:
+    """End a sequence once the last VM that it has started is up, or won't be. Until then, return what it waits for.
+
+    `why_cut_short` says why its further steps aren't sent, unless the user has asked for that.
+    """
     step_id = last.sent.id
     reading = update.reading
-    presence = journal.presence(update)
-    vm_id = "" if last.sent.place is None else last.sent.place.started_vm
+    place = last.sent.place or SequencePlace()
+    guest_time = GuestTime(place.guest_seconds)
+    presence = journal.presence(update, guest_time)
+    vm_id = place.started_vm
     absent = presence.as_read(vm_id) if vm_id else None
     if absent is None and last.expects_next:
-        journal.break_sequence(step_id, _STOPPED_AFTER_VM, reading, is_wanted=True)
+        journal.break_sequence(step_id, why_cut_short or _STOPPED_AFTER_VM, reading, is_wanted=not why_cut_short)
     elif absent is None:
         journal.finish_sequence(step_id)
     elif (newest := presence.last_steps.get(vm_id)) is not None and newest.sent.interrupts_vm:
         journal.break_sequence(step_id, _STOPPED_BY_LATER_STEP, reading, is_wanted=True)
     elif absent.prospect is Prospect.STAYS_DOWN:
         journal.break_sequence(step_id, f"{absent.name} was {absent.condition} again before it was up.", reading)
-    elif reading.time_ms - last.sent.time_ms > MAX_DOWNTIME_MS:
-        reason = f"{absent.name} wasn't up within 15 minutes. It was {absent.condition}."
+    elif reading.time_ms - last.sent.time_ms > guest_time.limit_ms:
+        reason = f"{absent.name} wasn't up within {guest_time.limit_text}. It was {absent.condition}."
         journal.break_sequence(step_id, reason, reading)
     else:
         return absent.wait_sentence

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.records.nodes import DrainState, NodeState
@@ -25,6 +27,7 @@ from hvgui.real_cluster.steps.sequence import StepSequence
 from hvgui.real_cluster.steps.trouble_elsewhere import without_trouble_elsewhere
 from hvgui.real_cluster.steps.vm_facts import SAME_START_MS, start_time_ms
 from hvgui.requests.core.needs import UnreadFact
+from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request
 
@@ -164,7 +167,8 @@ def is_no_worse(fresh: StepProposal, confirmed: StepProposal) -> bool:
 
 def why_not_as_confirmed(fresh: StepProposal, sequence: StepSequence, cluster: Cluster) -> str:
     """Return sentences on how the next steps of a sequence differ from what was confirmed, or an empty text."""
-    if not all(map(_does_the_same, fresh.every_step, sequence.steps_to_check())):
+    is_same = _does_the_same_anywhere if sequence.has_vm_to_bring_back else _does_the_same
+    if not all(map(is_same, fresh.every_step, sequence.steps_to_check())):
         return "A new forecast differs from the one that you confirmed."
     if sequence.has_vm_to_bring_back:
         fresh = without_trouble_elsewhere(fresh, cluster, sequence.confirmed_cluster)
@@ -173,6 +177,18 @@ def why_not_as_confirmed(fresh: StepProposal, sequence: StepSequence, cluster: C
         if code not in accepted:
             return f"There is a new warning. {sentence}"
     return ""
+
+
+def _does_the_same_anywhere(new: StepProposal, old: StepProposal) -> bool:
+    """Return whether two steps only differ in the node of their VM, if at all."""
+    node = new.goal.node
+
+    def on_new_node(proposal: StepProposal) -> StepProposal:
+        # This is done to both, because the old name may also stand for something else, such as a switch.
+        run = tuple(line.replace(quoted(old.goal.node), quoted(node)) for line in proposal.step.run)
+        return replace(proposal, step=replace(proposal.step, run=run), goal=replace(proposal.goal, node=node))
+
+    return _does_the_same(on_new_node(new), on_new_node(old))
 
 
 def _does_the_same(new: StepProposal, old: StepProposal) -> bool:

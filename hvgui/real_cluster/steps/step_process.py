@@ -178,11 +178,11 @@ class StepProcesses:
 
 
 def _with_obstacles(unstarted: ScriptResult) -> ScriptResult:
-    """Add what on this computer keeps a step's script from starting. hvgui writes that file, so it has no mark."""
+    """Add what on this computer keeps a step's script from starting. hvgui writes it on a drive, without a mark."""
     setup = read_setup()
     if setup is None:
         return unstarted
-    obstacles = list(msgspec.structs.replace(setup, is_marked=False).find_obstacles(ReadTarget.HOST))
+    obstacles = list(msgspec.structs.replace(setup, is_marked=False, is_on_share=False).find_obstacles(ReadTarget.HOST))
     return msgspec.structs.replace(unstarted, error=f"{unstarted.error} {describe_obstacles(obstacles)}".rstrip())
 
 

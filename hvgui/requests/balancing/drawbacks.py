@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.measurements.route_migration_history import find_bad_record, find_suspicion
-from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
+from hvgui.cluster.rules.vms.partners import fellow_controllers
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.host_rules import soft_conflicts
 from hvgui.requests.failover_rules.order import hosts_anti_affined
@@ -52,7 +52,7 @@ class DrawbackCheck:
         self._cluster = cluster
         self._vm = vm
         self._site = home_site(cluster, vm)
-        self._is_controller = may_be_controller(vm)
+        self._controllers = fellow_controllers(cluster, vm) - {vm.id}
 
     def of(self, node: NodeId, left_share: float, *, may_fail: bool, is_live: bool = True) -> Drawbacks:
         """Return the drawbacks of a node. `left_share`: the share of its scarcest resource that would stay free."""
@@ -81,14 +81,11 @@ class DrawbackCheck:
             return "Breaks a soft affinity rule"
         if hosts_anti_affined(self._cluster, self._vm, node):
             return "Hosts a VM of the same anti-affinity class"
-        if not self._is_controller:
-            return ""
-        for other_id in self._cluster.vms_on(node):
+        for other_id in sorted(self._controllers):
             other = self._cluster.vms[other_id]
-            if other.id == self._vm.id or not other.state.holds_memory:
+            if other.owner != node or not other.state.holds_memory:
                 continue
             if other.guest.is_domain_controller:
                 return f"Hosts the domain controller {other.name}"
-            if may_be_controller(other):
-                return f"Hosts {other.name}, probably a domain controller"
+            return f"Hosts {other.name}, probably a domain controller"
         return ""

@@ -33,6 +33,7 @@ from hvgui.requests.checks.migration_checks import (
     group_problems,
     inner_switch_problems,
     memory_problems,
+    neighbours,
     processor_problems,
     storage_problems,
     target_problems,
@@ -121,6 +122,18 @@ def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
 def is_interrupted_by_settings(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether only a VM's move type or priority keeps a drain from live migrating it."""
     return is_stopped_by_move_type(vm) or is_saved_by_drains(cluster, vm)
+
+
+def is_interrupted_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a drain saves or stops a VM to move it, whatever the target is."""
+    return is_saved_by_drains(cluster, vm) or is_restarted_by_drains(vm) or bool(neighbours(cluster, vm))
+
+
+def interrupted_by_drain(cluster: Cluster, node: NodeId) -> list[VmId]:
+    """Return the VMs that are saved or stopped to leave a node. Those that can't leave aren't among them."""
+    vms = [vm.id for vm in still_there(cluster, node) if is_interrupted_by_drains(cluster, vm)]
+    stays = bound_vms(cluster, node) if vms else {}
+    return [vm for vm in vms if vm not in stays]
 
 
 def not_clustered(cluster: Cluster, node: NodeId) -> list[VmId]:

@@ -11,7 +11,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, San, Volume
-from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.afterward import MarginKey, PlaceFields, StandingQuestion
@@ -167,6 +167,7 @@ _DOING = {
     TaskKind.APPLY_SNAPSHOT: "is returning to a snapshot",
     TaskKind.STORAGE_MIGRATION: "is moving its storage",
     TaskKind.EXPAND_DISK: "is expanding a disk",
+    TaskKind.RESTART: "is restarting",
     TaskKind.MEMORY_RESTART: "is restarting with other memory settings",
 }
 
@@ -177,6 +178,8 @@ def busy_problem(cluster: Cluster, vm: VirtualMachine, task_id: TaskId) -> Probl
     doing = "is busy with another operation" if task is None else in_terms_of(cluster.profile, _DOING[task.kind])
     if task is not None and task.kind.is_migration and task.state is TaskState.QUEUED:
         doing = "is waiting to migrate"
+    if task is not None and task.phase is Phase.WAITING_FOR_TURN:
+        doing = "is waiting to restart"
     cancel = ", or cancel the operation" if task is not None and task.can_cancel else ""
     return Problem("busy", f"{vm.name} {doing}.", f"Wait until the operation has finished{cancel}.")
 

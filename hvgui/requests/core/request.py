@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -70,6 +71,11 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
 
         It's only asked if it isn't refused.
         """
+        del cluster
+        return ()
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        """Return the VMs that the request interrupts. It's only asked if it isn't refused."""
         del cluster
         return ()
 

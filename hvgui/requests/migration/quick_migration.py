@@ -16,6 +16,7 @@ from hvgui.cluster.rules.effects import (
     shutting_down,
     starting,
 )
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
@@ -81,6 +82,9 @@ class QuickMigrate(JoinedRequest, frozen=True, tag="quick-migrate"):
             *protected_network_problems(cluster, vm, self.to),
             *single_move_problems(cluster, vm, self.to),
         )
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [_stop_for_move(cluster, self.vm)]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
@@ -161,6 +165,9 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
         if cluster.vms[self.vm].is_running:
             yield Needs(SHUTDOWN_FACTS, (cluster.vms[self.vm],))
 
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [_stop_for_move(cluster, self.vm)]
+
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
         yield from shutting_down((vm,))
@@ -179,6 +186,12 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
             move = _offline_move_commands(cluster, self.vm, node, _SHUT_DOWN)
         starts = self.then_start or (vm is not None and vm.state.holds_memory)
         return steps(move, on_role(cluster, self.vm, "Start-ClusterGroup") if starts else "")
+
+
+def _stop_for_move(cluster: Cluster, vm: VmId) -> Stop:
+    """The VMs on the same LUN are saved and move with it."""
+    companions = neighbours(cluster, cluster.vms[vm])
+    return Stop((vm, *(companion.id for companion in companions)))
 
 
 def _companion_save_problems(cluster: Cluster, vm: VirtualMachine, *, is_saved_too: bool) -> tuple[Problem, ...]:

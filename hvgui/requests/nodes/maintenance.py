@@ -28,6 +28,7 @@ from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, ver
 from hvgui.cluster.rules.vms.memory_surplus import (
     room_bytes_on,
 )
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
@@ -35,6 +36,7 @@ from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.automatic_checkpoints import powered_off_among, stop_merge_warnings
 from hvgui.requests.checks.drain_checks import (
     bound_vms,
+    interrupted_by_drain,
     is_saved_by_drains,
     move_type_problems,
     not_clustered,
@@ -240,6 +242,17 @@ class PatchNodes(JoinedRequest, frozen=True, tag="patch-nodes"):
             return []
         action = StopAction.SAVE if self.unmovable is Unmovable.SAVE else StopAction.SHUT_DOWN
         return [(cluster.vms[vm], action) for vm in bound_vms(cluster, node)]
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        for batch in self.batches(cluster):
+            vms = {vm for node in batch for vm in self._interrupted_on(cluster, node)}
+            yield Stop(vms.difference(self.protected), takes_turn=True)
+
+    def _interrupted_on(self, cluster: Cluster, node: NodeId) -> Iterator[VmId]:
+        yield from interrupted_by_drain(cluster, node)
+        yield from (vm.id for vm, _ in self._stops_of_bound_vms(cluster, node))
+        if self.restarts:
+            yield from not_clustered(cluster, node)
 
     def shutdown_effects(self, cluster: Cluster) -> list[Effect]:
         """Return the effects of shutting down the VMs that can't move."""

@@ -17,6 +17,7 @@ from hvgui.cluster.rules.misconfigurations import lacks_domain
 from hvgui.cluster.rules.network.connectivity import can_communicate, is_alive
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, quorum_status_among, reaches_witness, tally_of
 from hvgui.cluster.rules.versions import binding_features, needs_slat, release_of
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.bases import NodeRequest
@@ -25,6 +26,7 @@ from hvgui.requests.checks.drain_checks import (
     bound_vms,
     drain_restart_problems,
     drain_save_problems,
+    interrupted_by_drain,
     pool_problems,
     still_there,
 )
@@ -82,6 +84,15 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
                 ),
             )
         return tuple(_leaving_problems(cluster, self, powers_off=powers_off))
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop(self.interrupted_vms(cluster))]
+
+    def interrupted_vms(self, cluster: Cluster) -> list[VmId]:
+        """Return the clustered VMs that aren't live migrated before the service stops."""
+        if cluster.profile.failures.drains_on_stop and cluster.nodes[self.node].is_up:
+            return [*interrupted_by_drain(cluster, self.node), *bound_vms(cluster, self.node)]
+        return [vm.id for vm in still_there(cluster, self.node)]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         yield from draining(cluster, (self.node,), is_live=cluster.profile.failures.drains_on_stop)

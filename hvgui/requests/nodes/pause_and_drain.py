@@ -15,6 +15,7 @@ from hvgui.cluster.rules.effects import (
     draining,
     moving,
 )
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.bases import NodeRequest
@@ -23,6 +24,8 @@ from hvgui.requests.checks.drain_checks import (
     bound_vms,
     drain_restart_problems,
     drain_save_problems,
+    interrupted_by_drain,
+    is_interrupted_by_drains,
     is_saved_by_drains,
     lasting_obstacles,
     move_type_problems,
@@ -68,6 +71,9 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
             *emptying_problems(cluster, (self.node,)),
             *_limit_problems(cluster, self.node),
         )
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop((*interrupted_by_drain(cluster, self.node), *_kept_apart_vms(cluster, self.node)))]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return draining(cluster, (self.node,))
@@ -117,17 +123,20 @@ def _unclustered_warnings(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
         yield warning("not-clustered", f"{text} on {node_name(cluster, node)}.")
 
 
-def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
-    """Warn of VMs that will be offline during the drain because anti-affinity is enforced."""
+def _kept_apart_vms(cluster: Cluster, node: NodeId) -> list[VmId]:
+    """Return the VMs that will be offline during the drain because anti-affinity is enforced."""
     if not cluster.affinity.enforces_classes:
-        return
+        return []
     others = [other.id for other in cluster.open_nodes if other.id != node]
-    vms = [
+    return [
         vm.id
         for vm in still_there(cluster, node)
         if vm.anti_affinity and all(class_conflict(cluster, vm, other) is not None for other in others)
     ]
-    if vms:
+
+
+def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    if vms := _kept_apart_vms(cluster, node):
         are = "is" if len(vms) == 1 else "are"
         text = (
             f"{vm_names(cluster, vms)} {are} saved because all other nodes host a VM with the same anti-affinity class."
@@ -165,6 +174,12 @@ class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
 
     def title(self, cluster: Cluster) -> str:
         return f"{super().title(cluster)}{' and fail roles back' if self.failback else ''}"
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        if not self.failback:
+            return []
+        returning = drained_vms(cluster, self.node)
+        return [Stop([vm for vm in returning if is_interrupted_by_drains(cluster, cluster.vms[vm])])]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         if not self.failback:

@@ -17,6 +17,7 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.bases import JoinedRequest, NodeRequest
 from hvgui.requests.checks.automatic_checkpoints import powered_off_among, stop_merge_warnings
@@ -90,6 +91,12 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         """Return the VMs that stop with the node, each with its way of doing so."""
         unclustered = (cluster.vms[vm] for vm in not_clustered(cluster, self.node))
         return [(vm, vm.automatic.stop) for vm in unclustered]
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        if cluster.is_standalone:
+            return []  # As with a whole cluster, the user knows that everything stops.
+        clustered = StopClusterService(self.node).interrupted_vms(cluster)
+        return [Stop((*clustered, *not_clustered(cluster, self.node)))]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         if cluster.nodes[self.node].is_up and not cluster.is_standalone:

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage.base_images import vms_needing_lun, vms_needing_volume, vms_with_image_in
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, redirection_networks
 from hvgui.cluster.rules.versions import is_in_upgrade
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import GIB, TIB, format_bytes, one_line
@@ -463,6 +464,9 @@ class LeaveRequest(VolumeRequest, frozen=True):
             return unread
         text = f"{vm_names(cluster, users)} will be saved first, and stay saved until you start them again."
         return (warning("vms-saved", text), *save_room_warnings(cluster, [cluster.vms[vm] for vm in users]), *unread)
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop(users_of(cluster, self.volume))]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return stopping([cluster.vms[vm] for vm in users_of(cluster, self.volume)])

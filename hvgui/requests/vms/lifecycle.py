@@ -24,6 +24,7 @@ from hvgui.cluster.rules.effects import (
     shutting_down,
 )
 from hvgui.cluster.rules.storage.storage_access import disk_access, needed_disks
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
@@ -84,6 +85,8 @@ class VmRequest(JoinedRequest, frozen=True):
     """What the request does to the VM on its node."""
     from_states: ClassVar[tuple[VmState, ...]] = ()
     """States from which starting or resuming the VM leads to an allowed state."""
+    interrupts: ClassVar[bool] = False
+    """Whether a running VM is unavailable afterward, at least for a while."""
 
     def title(self, cluster: Cluster) -> str:
         return f"{self.verb} {vm_name(cluster, self.vm)}"
@@ -139,6 +142,9 @@ class VmRequest(JoinedRequest, frozen=True):
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
         return [Effect(action, (vm,), (vm.owner,)) for action in self.actions]
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop((self.vm,))] if self.interrupts else []
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
         yield Needs(STATES, (cluster.vms[self.vm],))
@@ -206,6 +212,7 @@ class ShutDownVm(VmRequest, frozen=True, tag="shut-down"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Shut down"
+    interrupts = True
     allowed = (VmState.RUNNING,)
     from_states = (VmState.PAUSED,)
 
@@ -262,6 +269,7 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Turn off"
+    interrupts = True
     allowed = (VmState.RUNNING, VmState.PAUSED, VmState.PAUSED_CRITICAL, VmState.SAVED, VmState.STARTING)
     cmdlet = "Stop-VM -TurnOff"
     wmi_state = 3
@@ -310,6 +318,7 @@ class SaveVm(VmRequest, frozen=True, tag="save"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Save"
+    interrupts = True
     allowed = (VmState.RUNNING, VmState.PAUSED)
     from_states = _STOPPED_STATES
     cmdlet = "Save-VM"
@@ -329,6 +338,7 @@ class PauseVm(VmRequest, frozen=True, tag="pause"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Pause"
+    interrupts = True
     actions = (RequestAction.CONFIGURE,)
     allowed = (VmState.RUNNING,)
     from_states = _STOPPED_STATES
@@ -367,6 +377,7 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
 
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Reset"
+    interrupts = True
     allowed = (VmState.RUNNING,)
     from_states = (*_STOPPED_STATES, VmState.PAUSED)
     cmdlet = "Restart-VM -Force"  # Turning it off and on would merge an automatic checkpoint.

@@ -23,6 +23,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.legacy_engine_rules import resizes_without_start_checks
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
@@ -356,6 +357,9 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
             problems += tuple(ratio_problems(cluster, cluster.nodes[vm.owner], (sized, *others)))
             problems += reserve_problems(cluster, vm, sized.vcpus, vm.scheduling)
         return blockers(problems)
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop((self.vm,))]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]

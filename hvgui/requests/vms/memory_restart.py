@@ -16,6 +16,7 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
@@ -52,7 +53,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         if refusals := obstacles(ShutDownVm(vm.id).check(cluster)):
             return refusals
         # Copying a large cluster takes time. What passes while the VM still holds its memory also passes without that.
-        if not self._problems_while_off(cluster, _turned_off(vm)):
+        if not self._problems_while_off(cluster, turned_off(vm)):
             return ()
         return self._try_on(cluster.fork())
 
@@ -70,7 +71,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
             return refusals
         # The advice of a finding is that for the VM as it is now, while it runs.
         warnings = with_findings(self, scratch, ())
-        off = _turned_off(scratch.vms[self.vm])
+        off = turned_off(scratch.vms[self.vm])
         _put_with_file(scratch, off)
         problems = self._problems_while_off(scratch, off)
         if blockers(problems):
@@ -92,6 +93,9 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
             problems += tuple(stop_merge_warnings(cluster, (vm,)))
         return problems
 
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop((self.vm,))]
+
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return restarting_with_memory(cluster.vms[self.vm], self.settings)
 
@@ -108,7 +112,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
 def after_shutdown(cluster: Cluster, vm: VmId) -> Cluster:
     """Return a copy of the cluster in which a VM is off, to check what is to follow its shutdown."""
     scratch = cluster.fork()
-    _put_with_file(scratch, _turned_off(scratch.vms[vm]))
+    _put_with_file(scratch, turned_off(scratch.vms[vm]))
     return scratch
 
 
@@ -121,7 +125,8 @@ def _put_with_file(scratch: Cluster, vm: VirtualMachine) -> None:
         put_used_bytes(scratch, place, new_bytes - old_bytes)
 
 
-def _turned_off(vm: VirtualMachine) -> VirtualMachine:
+def turned_off(vm: VirtualMachine) -> VirtualMachine:
+    """Return the record of a VM as it is after its shutdown."""
     return replace(vm, state=VmState.OFF, assigned_bytes=0)
 
 

@@ -56,6 +56,7 @@ from hvgui.cluster.rules.storage.volume_space import (
 from hvgui.cluster.rules.vms.automatic_checkpoints import has_made_up_name
 from hvgui.cluster.rules.vms.carried_fields import as_of_checkpoint
 from hvgui.cluster.rules.vms.disk_identity import disks_missing_from, first_file_of
+from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
@@ -511,6 +512,9 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         if snapshot.memory_bytes:
             yield from resume_warnings(cluster, (vm,))
 
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop((self.vm,))]
+
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
         if self.takes_first:
@@ -640,6 +644,9 @@ class RevertVm(FreeVmRequest, frozen=True, tag="revert"):
             yield _nothing_to_return_to(cluster, vm)
         else:
             yield from ApplySnapshot(self.vm, vm.base_snapshot).problems_of(cluster, vm)
+
+    def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
+        return [Stop((self.vm,))]
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]

@@ -115,7 +115,7 @@ def test_pause_resume_reset_and_turn_off_are_immediate() -> None:
     assert (lab.vm.state, lab.vm.assigned_bytes) == (VmState.RUNNING, 2 * GIB)
     lab.ask(TurnOffVm(VM))
     assert (lab.vm.state, lab.vm.assigned_bytes) == (VmState.OFF, 0)
-    assert lab.codes == ["paused", "vm-resumed", "reset", "turned-off"]
+    assert lab.codes == ["paused", "vm-resumed", "reset", "boot-began", "turned-off"]
 
 
 def test_a_deleted_saved_state_leaves_the_vm_off() -> None:

@@ -40,6 +40,7 @@ from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from tests.harness.engine.engine_world import NODE1, NODE2, VM, guest
@@ -77,6 +78,7 @@ TASKS: dict[str, tuple[TaskKind, tuple[Request, ...]]] = {
     "move": (TaskKind.MOVE, (MoveVm(VM, NODE2),)),
     "start": (TaskKind.START, (SaveVm(VM), StartVm(VM))),
     "shut down": (TaskKind.SHUT_DOWN, (ShutDownVm(VM),)),
+    "restart": (TaskKind.RESTART, (RestartVm(VM),)),
     "memory restart": (TaskKind.MEMORY_RESTART, (RestartWithMemory(VM, MemorySettings(2 * SIZE)),)),
     "save": (TaskKind.SAVE, (SaveVm(VM),)),
     "disks on a volume": (TaskKind.ADD_DISKS, (AddDisks(VM, new_disks(VOLUME2)),)),

@@ -28,6 +28,7 @@ from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import DeleteSavedState, PauseVm, ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 from tests.harness.engine.engine_world import NODE1, NODE2
@@ -72,6 +73,7 @@ _WAYS: dict[str, tuple[list[Request], list[int]]] = {
     "revert to a twin": ([TakeSnapshot(OFF, "Mine"), TakeSnapshot(OFF, "Mine"), RevertVm(OFF)], [1, 2, 3]),
     "delete it": ([DeleteSnapshot(OFF, _AUTOMATIC)], []),
     "rename it": ([RenameSnapshot(OFF, _AUTOMATIC, "Mine"), RevertVm(OFF)], [1]),
+    "restart": ([RestartVm(OFF)], [2]),
     "new memory": ([RestartWithMemory(OFF, MemorySettings(2 * GIB))], [2]),
     "new size": ([ResizeVm(OFF, GIB // 2, 2)], [2]),
     "move": ([MoveVm(OFF, NODE1)], [2]),

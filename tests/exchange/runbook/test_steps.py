@@ -32,6 +32,7 @@ from hvgui.requests.storage.shared_volumes import CreateLun
 from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, RecordExport
 from hvgui.requests.vms.lifecycle import ResetVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.snapshots import RevertVm
 from tests.harness.engine.engine_world import NODE1
 from tests.harness.engine.storage_labs import SAN, SPARE
@@ -52,7 +53,7 @@ ASSIGNMENT = "assignment"
 ASSIGNMENT_LINE = re.compile(r"(\(.*\)|\$\w+)\.\w+ = ")
 """Such as `(Get-Cluster).Name = ` or `$role.Priority = `."""
 
-WITHOUT_VISIBLE_CHANGE = (ResetVm, RevertVm, PatchNodes, RecordExport)
+WITHOUT_VISIBLE_CHANGE = (ResetVm, RestartVm, RevertVm, PatchNodes, RecordExport)
 """After these, the cluster may look as it did before."""
 WITH_OWNERS_CHOSEN_BY_CLUSTER = (*CHOSEN_BY_CLUSTER, EvictNode, StartClusterService, AddNode, ResumeNode)
 

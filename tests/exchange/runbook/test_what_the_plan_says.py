@@ -33,6 +33,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
@@ -77,7 +78,7 @@ def test_plan_names_each_vm_that_a_request_interrupts_and_all_its_work_by_hand(c
     watched = watched_interruptions(case)
     assert {name for name in watched - named if not any(move.startswith(name) for move in moves)} == set()
     # A guest reboots in a VM that keeps running, and the lab leaves out the restart of a resize.
-    assert named <= watched or isinstance(case.request, ResetVm | ResizeVm | SetAdapter)
+    assert named <= watched or isinstance(case.request, ResetVm | RestartVm | ResizeVm | SetAdapter)
     waiting = [step.number for step in runbook.steps if any(line.startswith(BY_HAND) for line in step.run)]
     assert set(waiting) <= {step.number for step in runbook.steps if step.instructions}
 
@@ -87,7 +88,8 @@ def with_clients(*requests: Request) -> Runbook:
 
 
 @pytest.mark.parametrize(
-    "restart", [RestartWithMemory(RUNS, MemorySettings(2 * GIB)), ResizeVm(RUNS, 2 * GIB), ResetVm(RUNS)]
+    "restart",
+    [RestartWithMemory(RUNS, MemorySettings(2 * GIB)), ResizeVm(RUNS, 2 * GIB), ResetVm(RUNS), RestartVm(RUNS)],
 )
 def test_restart_has_its_downtime_and_its_lost_connections(restart: Request) -> None:
     runbook = with_clients(restart)

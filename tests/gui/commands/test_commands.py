@@ -87,6 +87,7 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
         "resize-vm",
         "restart-with-memory",
         "cancel-memory-change",
+        "cancel-restart",
     }
     by_dialog |= {"upgrade-nodes", "update-functional-level"}
     by_dialog |= {"set-auto-balancer", "set-group-set", "remove-group-set"}

@@ -23,6 +23,7 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from tests.harness.engine.engine_world import NODE1, NODE2, Lab, guest, lab_record
 from tests.harness.long_form import short_or_long
 
@@ -60,6 +61,7 @@ def _restart(lab: Lab) -> RestartWithMemory:
     ("requests", "titles"),
     [
         ((ShutDownVm(VM), StartVm(VM)), ["Restart"]),
+        ((RestartVm(VM),), ["Restart"]),
         ((ShutDownVm(VM),), ["Shutdown"]),
         ((SaveVm(VM), StartVm(VM), ResetVm(VM)), ["Saved", "Reset"]),
         ((LiveMigrate(VM, NODE2), QuickMigrate(VM, NODE1)), ["Live migration", "Quick migration"]),
@@ -70,6 +72,15 @@ def _restart(lab: Lab) -> RestartWithMemory:
 )
 def test_each_thing_that_happened_has_one_mark(requests: tuple[Request, ...], titles: list[str]) -> None:
     assert [mark.title for mark in _marks(_after(*requests))] == titles
+
+
+def test_reset_lasts_until_the_guest_has_booted() -> None:
+    lab = _lab()
+    lab.ask(ResetVm(VM))
+    lab.until(20)
+    assert [mark.text for mark in _marks(lab)] == ["Reset, still down"]
+    lab.until(100)
+    assert [mark.text for mark in _marks(lab)] == ["Reset, down for 45 s"]
 
 
 def test_restart_lasts_from_the_shutdown_to_the_end_of_the_boot() -> None:
@@ -123,7 +134,7 @@ def test_bands_cover_exactly_the_seconds_in_which_the_vm_did_not_run(seed: int) 
         if dice.random() < 0.15:
             run.apply(lab.world, _random_request(lab, dice), lab.sink)
         lab.until(second + 1.37)
-        ran[lab.world.now_ns] = lab.vm.is_running
+        ran[lab.world.now_ns] = lab.vm.is_running and not lab.vm.is_booting
     bands = [mark for mark in _marks(lab) if mark.is_time]
     wrong = [
         in_seconds(time_ns)

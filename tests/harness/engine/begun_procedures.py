@@ -25,6 +25,7 @@ from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest
 from tests.harness.engine.failover_labs import PATIENT
@@ -44,6 +45,9 @@ BEGUN: dict[str, tuple[Request, ...]] = {
     "restart for memory": (RestartWithMemory(VM, MemorySettings(2 * GIB)),),
     "shut down and merge": (TurnOffVm(VM), StartVm(VM), ShutDownVm(VM)),
     "restart for memory and merge": (TurnOffVm(VM), StartVm(VM), RestartWithMemory(VM, MemorySettings(2 * GIB))),
+    "restart": (RestartVm(VM),),
+    "restart and merge": (TurnOffVm(VM), StartVm(VM), RestartVm(VM)),
+    "restart that waits": (RestartVm(SHARED[0]), RestartVm(VM)),
     "save": (SaveVm(VM),),
     "add disks": (AddDisks(VM, (replace(FIXED, size_bytes=4 * GIB),), format=True),),
     "expand a disk": (AddDisks(VM, (FIXED,)), TurnOffVm(VM), ExpandDisk(VM, (Controller.SCSI, 0, 0), 14 * GIB)),
@@ -57,8 +61,9 @@ BEGUN: dict[str, tuple[Request, ...]] = {
     "coordinator": (MoveCoordinator(VolumeId(0), NODE2),),
     "failover": (CrashNode(NODE1),),
 }
-"""Lists of requests by name. Each request is made once no task is running."""
-WITH_AUTOMATIC_CHECKPOINTS = ("shut down and merge", "restart for memory and merge")
+"""Lists of requests by name. Each request is made once no task is running, unless they are meant to overlap."""
+_OVERLAPPING = ("restart that waits",)
+WITH_AUTOMATIC_CHECKPOINTS = ("shut down and merge", "restart and merge", "restart for memory and merge")
 
 
 def start_procedure(name: str, adjust: Callable[[ClusterRecord], ClusterRecord] = lambda record: record) -> Lab:
@@ -75,6 +80,7 @@ def start_procedure(name: str, adjust: Callable[[ClusterRecord], ClusterRecord] 
     *first, last = BEGUN[name]
     for request in first:
         lab.ask(request)
-        lab.until_quiet()
+        if name not in _OVERLAPPING:
+            lab.until_quiet()
     assert apply(lab.world, last, lab.sink).accepted  # some procedures end within their first instant
     return lab

@@ -57,6 +57,7 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory, processors_of
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetAutomaticActions
 from tests.harness.clusters.small_cluster import MIGRATION
 from tests.harness.engine.engine_world import guest
@@ -189,6 +190,7 @@ def _on_memory_and_processors(dice: Random, vm: VirtualMachine) -> list[Request]
         *(kind(vm.id) for kind in (lifecycle.StartVm, lifecycle.ResumeVm) * 3),
         SetMemory(vm.id, settings),
         RestartWithMemory(vm.id, settings),
+        RestartVm(vm.id),
         ResizeVm(vm.id, settings.startup_bytes, dice.choice([1, 2, 4])),
         replace(processors_of(vm), scheduling=scheduling),
         replace(processors_of(vm), vcpus=dice.choice([1, 4])),

@@ -37,6 +37,7 @@
 #   addresses = @{ 'NODE2/LAN' = '192.0.2.2' }  of a node's adapter on this switch, or of its physical one
 #   diskType = 'Fixed'           the type of all disks; fileBytes is the size of each file
 #   silentGuest = 'SQL01'        its Shutdown service doesn't answer; lockedGuest = 'SQL01' has a locked screen
+#   unbootableGuest = 'SQL01'    it has no heartbeat once it has been started
 #   isDesktop = $true            New-VM has the defaults of Windows 11
 #   interruptAt = 5              Ctrl+C comes right after the fifth change, pause or saving of the progress
 #   cutAt = 1                    the connection breaks before the answer to the first change; with 0, it never works
@@ -223,6 +224,11 @@ function New-VmView($Vm) {
         SnapshotFileLocation = $(if ($Vm.SnapshotFileLocation) { $Vm.SnapshotFileLocation } else { $Vm.ConfigurationLocation })
         SmartPagingFilePath = $(if ($Vm.SmartPagingFilePath) { $Vm.SmartPagingFilePath } else { $Vm.ConfigurationLocation })
         Uptime = [timespan]::FromSeconds($Real.seconds - $Vm.started)
+        Heartbeat = $(
+            if ($Vm.State -ne 'Running') { $null }
+            elseif ($Vm.started -and $Real.quirks.unbootableGuest -eq $Vm.Name) { 'NoContact' }
+            else { 'OkApplicationsUnknown' }
+        )
         ParentSnapshotId = Get-RealId $Vm $base
         ParentSnapshotName = $Vm.checkpoints.Where({ $_.Id -eq $base })[0].Name
     }

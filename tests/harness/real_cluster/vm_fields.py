@@ -11,7 +11,7 @@ NEVER_CHANGED_BY_A_STEP = frozenset(
 )
 """The property of random orders checks that. A real checkpoint can bring some back, which a row calls not read."""
 _FOLLOW_FROM_THE_STATE = {
-    "started_ns",
+    *("started_ns", "boot_ends_ns"),
     *("assigned_bytes", "saved_bytes", "left_file_bytes", "seen_features", "booted_vendor", "task", "pending"),
     *("failed_over_ns", "failed_ns", "starts_again", "fails_back_to", "follows_storage_ns", "lacks_room"),
     *("read_fault", "surplus", "disks.away", "disks.has_changed_parent"),

@@ -38,6 +38,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport,
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetDvdDrive, SetNotes
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot
 from tests.harness.inventories.collected_inventories import GIB, Json
@@ -65,7 +66,7 @@ ACTIONS: dict[type[Request], set[RequestAction]] = {
     MoveVm: _MOVE | _START | {RequestAction.SHUT_DOWN},
     MoveStorage: _REWRITE | _WRITE,
     **dict.fromkeys((StartVm, TurnOffVm, ResetVm), _START),
-    **dict.fromkeys((ShutDownVm, RestartWithMemory, ResizeVm), _START | {RequestAction.SHUT_DOWN}),
+    **dict.fromkeys((ShutDownVm, RestartVm, RestartWithMemory, ResizeVm), _START | {RequestAction.SHUT_DOWN}),
     SaveVm: _START | _WRITE | {RequestAction.SAVE},
     TakeSnapshot: _WRITE | {RequestAction.CHECKPOINT},
     **dict.fromkeys((ApplySnapshot, RevertVm), _REWRITE | _START),
@@ -98,6 +99,7 @@ VM_SETTINGS = frozenset(_VM_SETTINGS.split())
 _WITHOUT_EFFECTS = """
 accept-risk add-affinity-rule add-csv add-drives add-file-share add-node add-node-memory add-readings add-switch
 bring-volume-online cancel-add-disks cancel-expand-disk cancel-import cancel-maintenance cancel-memory-change
+cancel-restart
 cancel-migration cancel-snapshot cancel-storage change-drive-letter change-tags clear-quarantine confirm-table
 correct-drive-space correct-memory-writes correct-node-memory correct-node-processors correct-san-speed
 correct-vm-size correct-volume-size create-lun create-partition create-volume delete-disk-file delete-partition
@@ -173,7 +175,7 @@ def _of_vm(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[Request, Clus
     for to in cluster.nodes.keys() - {vm.owner}:
         for move in (LiveMigrate, QuickMigrate, MoveVm):
             yield move(vm.id, to), cluster
-    for kind in (ShutDownVm, TurnOffVm, ResetVm, SaveVm, TakeSnapshot):
+    for kind in (ShutDownVm, TurnOffVm, ResetVm, RestartVm, SaveVm, TakeSnapshot):
         yield kind(vm.id), cluster
     without_memory_file = replace(vm, automatic=replace(vm.automatic, stop=StopAction.SHUT_DOWN))
     yield SaveVm(vm.id), _with(cluster, without_memory_file)

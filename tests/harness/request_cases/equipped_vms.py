@@ -37,6 +37,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport,
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot
 from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory
@@ -115,6 +116,7 @@ def _jobs_on_the_vm(cluster: Cluster, changed: Callable[..., Cluster]) -> Iterat
     yield Job("shut-down", ShutDownVm(VM), cluster)
     yield Job("turn-off", TurnOffVm(VM), cluster)
     yield Job("reset", ResetVm(VM), cluster)
+    yield Job("plain-restart", RestartVm(VM), cluster)
     yield Job("resize", ResizeVm(VM, 8 * GIB), cluster)
     yield Job("restart", RestartWithMemory(VM, MemorySettings(8 * GIB)), cluster)
     yield Job("add-memory", SetMemory(VM, MemorySettings(8 * GIB)), cluster)

@@ -103,6 +103,7 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import CancelMemoryChange, RestartWithMemory
+from hvgui.requests.vms.restart import CancelRestart, RestartVm
 from hvgui.requests.vms.settings import (
     ChangeTags,
     InstallIntegrationServices,
@@ -130,7 +131,7 @@ from tests.harness.engine.failover_labs import ONE_OF_EACH_ON_THE_CLUSTER
 from tests.harness.engine.storage_labs import ONE_OF_EACH_ON_STORAGE
 
 VM, NODE = VmId(0), NodeId(0)
-_ON_LIFE = (StartVm, TurnOffVm, ShutDownVm, ResetVm, PauseVm, SaveVm, ResumeVm, DeleteSavedState)
+_ON_LIFE = (StartVm, TurnOffVm, ShutDownVm, ResetVm, RestartVm, PauseVm, SaveVm, ResumeVm, DeleteSavedState)
 
 ONE_OF_EACH: tuple[Request, ...] = (
     LiveMigrate(vm=VM, to=NodeId(1)),
@@ -193,6 +194,7 @@ ONE_OF_EACH: tuple[Request, ...] = (
     CorrectNodeProcessors(node=NODE, model="xeon-e5440", sockets=2),
     RestartWithMemory(VM, MemorySettings(GIB // 2)),
     CancelMemoryChange(task=TaskId(0)),
+    CancelRestart(task=TaskId(0)),
     ResizeVm(vm=VM, memory_bytes=GIB // 2, vcpus=1),
     CorrectVmSize(vm=VM, memory_bytes=GIB, vcpus=2),
     ConfirmTable(),

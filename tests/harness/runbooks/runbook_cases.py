@@ -118,6 +118,7 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import (
     ChangeTags,
     InstallIntegrationServices,
@@ -194,7 +195,7 @@ _EVERY_RELEASE = (
     Case(MoveVm(RUNS, NODE2)),
     Case(MoveVm(OFF, NODE1, then_start=True)),
     Case(StartVm(OFF)),
-    *(Case(kind(RUNS)) for kind in (ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResetVm)),
+    *(Case(kind(RUNS)) for kind in (ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResetVm, RestartVm)),
     Case(ResumeVm(RUNS), (PauseVm(RUNS),)),
     Case(DeleteSavedState(RUNS), (SaveVm(RUNS),)),
     Case(DrainNode(NODE1)),

@@ -39,6 +39,7 @@ _IMPORTED_VM = {
         _SIMULATED,
         "assigned_bytes load clients seen_features booted_vendor task pending failed_over_ns is_failed failed_ns "
         "starts_again fails_back_to without_adapters follows_storage_ns lacks_room left_file_bytes started_ns surplus"
+        " boot_ends_ns"
         " usual_demand",
     ),
     **_because(_OBSERVED, "unread_memory is_id_assumed cloned_from read_fault"),

@@ -152,13 +152,11 @@ def test_a_vm_that_is_neither_selected_nor_one_of_a_step_is_not_asked_about(carr
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("minutes", "is_named"), [(50, True), (70, False)])
-def test_a_vm_that_hvgui_has_restarted_is_asked_about_for_an_hour(carried, minutes, is_named):
+def test_a_vm_that_hvgui_has_restarted_is_no_longer_asked_about_once_it_was_up(carried):
     change_until_first_has_power(carried)
     carried.finish()
-    carried.read(seconds=60 * minutes)
     carried.simulated.heartbeats[FIRST_ID] = GuestHeartbeat.NO_CONTACT
-    assert list_named(ask(carried, SECOND).result(0)) == [FIRST] * is_named
+    assert list_named(ask(carried, SECOND).result(0)) == []
 
 
 @pytest.mark.thorough
@@ -171,7 +169,7 @@ def test_the_other_vms_are_asked_about_again_at_the_moment_of_sending(carried):
     proposal = ask(carried, FIRST, selected=[SECOND]).result(0)
     carried.simulated.apply(ResetVm(SECOND.id))
     carried.read()
-    with pytest.raises(LabError, match=f"{SECOND.name} is still within its assumed boot"):
+    with pytest.raises(LabError, match=f"{SECOND.name} is running without a heartbeat"):
         carried.send(proposal)
     assert (carried.applied, carried.gate.sequences) == ([], ())
 

@@ -6,23 +6,27 @@ import random
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
+from hvgui.gui.shell.following.step_answer import describe_proposal
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.allowed import objections, restarted_vms, shut_down_and_change
 from hvgui.real_cluster.steps.senders import translate_request
 from hvgui.real_cluster.steps.step_list import unended_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import RenameVm, SetDvdDrive
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
@@ -31,20 +35,28 @@ from tests.harness.real_cluster.powered_cluster import PoweredCluster
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
-SEEDS = range(80 if os.environ.get("HVGUI_TEST_LONG") else 8)
-FINAL_INTERRUPTIONS = ("read only", "disconnection", "restart", "stop waiting")
+SEEDS = range(90 if os.environ.get("HVGUI_TEST_LONG") else 9)
+FINAL_INTERRUPTIONS = ("read only", "restart", "stop waiting")
 """A sequence sends nothing after these."""
-INTERRUPTIONS = (*FINAL_INTERRUPTIONS, "error", "silent node", "silent own node", "stop after this VM")
+HICCUPS = ("missed poll", "drain")
+"""A sequence finishes its VM after these."""
+INTERRUPTIONS = (*FINAL_INTERRUPTIONS, *HICCUPS, "error", "silent node", "silent own node", "stop after this VM")
 MISHAPS = ("dies while booting", "reset by a colleague", "restarted by a colleague")
 """What happens to a guest without hvgui's doing, at any moment of a sequence or while its confirmation is open."""
 BEFORE_SECOND_TRY = ("nothing", "nothing", "start", "dismiss", "select fewer")
 
 
-def make_cluster(chance):
-    """Return three running VMs on three nodes. The last has only its automatic checkpoint, and the others a tree."""
+def make_cluster(chance, partner_count):
+    """Return three running VMs on three nodes. The last has only its automatic checkpoint, and the others a tree.
+
+    The first `partner_count` have an anti-affinity class, and a drain may save them.
+    """
     record = small_record()
     vms = [replace(vm, id=number, state=VmState.OFF, assigned_bytes=0) for number, vm in enumerate(record.vms[::3])]
     vms[-1] = replace(vms[-1], automatic_checkpoints=True)
+    for place in range(partner_count):
+        priority = chance.choice((Priority.LOW, Priority.MEDIUM))
+        vms[place] = replace(vms[place], anti_affinity=("partners",), priority=priority)
     simulated = PoweredCluster(replace(record, vms=tuple(vms)))
     cluster = simulated.world.cluster
 
@@ -87,6 +99,11 @@ def list_requests(vm, chance):
     return requests
 
 
+def is_serving(vm):
+    """Return whether a simulated guest is up, whatever the polls say."""
+    return vm.is_running and not vm.is_booting
+
+
 def change_processors(vm):
     return replace(processors_of(vm), vcpus=vm.vcpus % 4 + 1)
 
@@ -94,9 +111,9 @@ def change_processors(vm):
 class Play:
     """An administrator who confirms random steps. It's also their sender, which outlives hvgui."""
 
-    def __init__(self, recording, seed):
+    def __init__(self, recording, seed, partner_count=0):
         self.chance = random.Random(seed)
-        self.simulated = make_cluster(self.chance)
+        self.simulated = make_cluster(self.chance, partner_count)
         self.recording = recording
         self.is_denied = False
         self.sent_ids = set()
@@ -191,6 +208,21 @@ class Play:
         self.carried.read(self.chance.randint(1, 4), seconds=20)
         self.simulated.answer_again(node_name)
 
+    def miss_polls(self):
+        self.simulated.lose_connection()
+        self.carried.read(self.chance.randint(1, 4), seconds=self.chance.choice((5, 60)))
+        self.simulated.reconnect()
+
+    def drain_by_colleague(self, node_name):
+        node = next(node for node in self.real.nodes.values() if node.name == node_name)
+        self.simulated.apply(DrainNode(node.id))
+
+    def resume_nodes(self):
+        for node in list(self.real.nodes.values()):
+            if node.state is NodeState.PAUSED:
+                self.simulated.apply(ResumeNode(node.id))
+                self.poll(5)
+
     def carry_out_one_step(self):
         cluster = self.carried.cluster
         vm = self.chance.choice(list(cluster.vms.values()))
@@ -216,10 +248,10 @@ class Play:
             case "read only":
                 gate.forbid()
                 self.allow()
-            case "disconnection":
-                self.simulated.lose_connection()
-                self.carried.read()
-                self.simulated.reconnect()
+            case "missed poll":
+                self.miss_polls()
+            case "drain":
+                self.drain_by_colleague(gate.steps[-1].sent.goal.node)
             case "restart":
                 self.carried.session.close()
                 self.simulated.advance(5)
@@ -235,7 +267,7 @@ class Play:
 
     def list_absent_vms(self):
         """Return the VMs that are meant to run, and are off or booting."""
-        return {vm.guid for vm in self.real.vms.values() if vm.guid in self.meant_to_run and not vm.is_running}
+        return {vm.guid for vm in self.real.vms.values() if vm.guid in self.meant_to_run and not is_serving(vm)}
 
     def shut_down_and_change(self, wanted_changes):
         """Confirm what the settings dialog asks of the selected VMs, in the states that they now have."""
@@ -294,8 +326,11 @@ class Play:
             assert len(self.sent_ids) == sent_count
         if interruption in (None, "silent own node") and not self.mishap_chance:
             assert last.sequence_break is None or last.sent.goal.kind is RealStepKind.START, last.result
+        if interruption in HICCUPS:
+            assert not last.offers_start, last.result
         while any(task.kind is not TaskKind.START for task in self.real.tasks.values()):
             self.poll(20)
+        self.resume_nodes()
         offered = {step.sent.goal.vm for step in self.carried.gate.steps if step.offers_start and step.has_open_failure}
         for vm in self.real.vms.values():
             if vm.guid in self.meant_to_run - self.struck_vms and vm.state is VmState.OFF:
@@ -321,6 +356,109 @@ class Play:
                 self.meant_to_run -= self.struck_vms & {left[0].guid}
                 return [change for change in changes if change.vm != left[0].id]
         return changes
+
+
+class PartnerPlay(Play):
+    """Restarts, plain stops and drains of partners, among missed polls and the work of a colleague."""
+
+    def __init__(self, recording, seed):
+        super().__init__(recording, seed, partner_count=2 + seed % 2)
+        self.partners = [vm.id for vm in self.real.vms.values() if vm.anti_affinity]
+        self.headlines = {}
+        """The headline of the confirmation of each step, by its ID."""
+        self.left_off = set()
+        """The VMs that a series has shut down, and that nobody has started since."""
+
+    def send(self, proposal, record, on_result):
+        assert proposal.id not in self.sent_ids
+        self.sent_ids.add(proposal.id)
+        request = translate_request(proposal.request, record, self.real)
+        serving = {vm for vm in self.partners if is_serving(self.real.vms[vm])}
+        if serving and serving <= self.list_interrupted(request):
+            assert "the last partner" in self.headlines[proposal.id], proposal.step.title
+        outcome = self.simulated.apply(request)
+        place = self.carried.gate.steps[-1].sent.place
+        if outcome.accepted and isinstance(request, ShutDownVm) and place is not None and place.restarts_vm:
+            self.left_off.add(request.vm)
+        on_result(ScriptResult(ScriptEnd.FINISHED if outcome.accepted else ScriptEnd.ERROR))
+
+    def list_interrupted(self, request):
+        if isinstance(request, DrainNode):
+            return {vm.id for vm in self.real.vms_owned_by(request.node) if vm.priority is Priority.LOW}
+        return set() if isinstance(request, StartVm | ResumeVm) else {request.vm}
+
+    def order(self, *requests):
+        answer = self.carried.gate.prepare(requests)
+        self.carried.session.work()
+        for _ in range(20):
+            if not answer.done():
+                self.poll(10)
+        if not answer.done():
+            answer.cancel()
+            return
+        try:
+            proposal = answer.result(0)
+            headline, _ = describe_proposal(proposal, self.carried.cluster).headline_and_quiet_line
+            self.headlines.update((part.id, headline) for part in proposal.every_step)
+            if self.chance.random() < 0.3:
+                self.meddle()  # The confirmation is open for a moment.
+                self.poll(5)
+            self.carried.send(proposal)
+        except LabError:
+            pass
+
+    def poll(self, seconds=35):
+        self.carried.read(seconds=seconds)
+        self.left_off = {vm for vm in self.left_off if self.real.vms[vm].state in (VmState.OFF, VmState.STOPPING)}
+
+    def choose_running(self):
+        running = [vm.id for vm in self.carried.cluster.vms.values() if vm.is_running]
+        return self.chance.sample(running, self.chance.randint(min(1, len(running)), len(running)))
+
+    def order_plain_stop(self):
+        vms = self.choose_running()
+        kind = self.chance.choice((ShutDownVm, ShutDownVm, SaveVm, PauseVm, TurnOffVm, ResetVm, DrainNode))
+        if kind is DrainNode:
+            self.order(DrainNode(self.chance.choice(list(self.real.nodes))))
+        elif vms:
+            self.order(*map(kind, vms if kind is ShutDownVm else vms[:1]))
+
+    def meddle(self):
+        """Let a colleague do something, which may be refused."""
+        vm = self.chance.choice(list(self.real.vms.values()))
+        kind = self.chance.choice((ResetVm, ShutDownVm, StartVm, DrainNode))
+        self.simulated.apply(DrainNode(vm.owner) if kind is DrainNode else kind(vm.id))
+
+    def bring_all_back(self):
+        self.resume_nodes()
+        for vm in list(self.real.vms.values()):
+            self.simulated.apply(ResumeVm(vm.id) if vm.state is VmState.PAUSED else StartVm(vm.id))
+        self.poll(self.chance.choice((5, 90)))
+
+    def play_round(self):
+        if (vms := self.choose_running()) and self.chance.random() < 0.7:
+            self.order(*map(RestartVm, vms))
+        for _ in range(self.chance.randint(1, 3)):
+            for _ in range(self.chance.randrange(6)):
+                self.poll(10)
+            self.chance.choice((self.miss_polls, self.meddle, self.order_plain_stop))()
+        self.finish()
+        offered = {step.sent.goal.vm for step in self.carried.gate.steps if step.offers_start and step.has_open_failure}
+        assert {self.real.vms[vm].guid.lower() for vm in self.left_off} <= offered
+        if self.chance.random() < 0.7:
+            self.bring_all_back()
+
+
+@pytest.mark.quick_cases("0")
+@pytest.mark.parametrize("seed", SEEDS)
+def test_last_partner_never_stops_unnamed_and_no_vm_stays_off_without_a_message(tmp_path, seed):
+    play = PartnerPlay(tmp_path / "steps.hvrec", 3_000 + seed)
+    try:
+        for _ in range(5):
+            play.play_round()
+    finally:
+        play.carried.session.close()
+    assert play.sent_ids
 
 
 @pytest.mark.quick_cases("0")

@@ -340,7 +340,7 @@ def test_an_adapter_is_never_on_the_new_switch_with_the_old_vlan():
 INTERRUPTIONS = {
     "none": lambda _trial: None,
     "read only": lambda trial: (trial.carried.gate.forbid(), trial.carried.gate.allow(trial.carried.session.name)),
-    "disconnection": lambda trial: (
+    "missed poll": lambda trial: (
         trial.simulated.lose_connection(),
         trial.carried.read(),
         trial.simulated.reconnect(),
@@ -370,8 +370,8 @@ def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, inte
             assert all(step.state is RealStepState.DONE for step in trial.carried.gate.steps[:-1])
             trial.windows.on_result(DENIED) if interruption == "failure" else succeed(trial)
     last = trial.carried.gate.steps[-1]
-    assert answered == {"none": 3, "failure": 2}.get(interruption, 1), last.result
-    if interruption == "none":
+    assert answered == {"none": 3, "missed poll": 3, "failure": 2}.get(interruption, 1), last.result
+    if interruption in ("none", "missed poll"):
         assert (last.state, last.offers_start, trial.vm.vcpus) == (RealStepState.DONE, False, 3)
         assert all(step.sent.title in last.result for step in trial.carried.gate.steps[:2])
     else:

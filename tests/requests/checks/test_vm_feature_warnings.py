@@ -41,11 +41,14 @@ WITHOUT_BACKUP = {
 
 TABLE: dict[str, dict[str, str]] = {
     "SHUTDOWN off": {
-        "REFUSED shutdown-service-off": "shut-down restart",
+        "REFUSED shutdown-service-off": "shut-down restart plain-restart",
         "may-not-shut-down": STOPPING,
         "no-shutdown-service": "set-stopping",
     },
-    "SHUTDOWN silent": {"silent-service": "shut-down restart", "may-not-shut-down": f"{STOPPING} set-stopping"},
+    "SHUTDOWN silent": {
+        "silent-service": "shut-down restart plain-restart",
+        "may-not-shut-down": f"{STOPPING} set-stopping",
+    },
     "TIME off": {"no-time-sync": MOVES},
     "TIME silent": {"no-time-sync": MOVES},
     "BACKUP off": WITHOUT_BACKUP,
@@ -53,7 +56,7 @@ TABLE: dict[str, dict[str, str]] = {
     # These two only serve monitoring. Whether the guest itself answers is the next row.
     **{f"{service} {state}": {} for service in ("KEY_EXCHANGE", "HEARTBEAT") for state in ("off", "silent")},
     "guest hangs": {
-        "no-heartbeat": "shut-down restart add-memory add-disk production production-only",
+        "no-heartbeat": "shut-down restart plain-restart add-memory add-disk production production-only",
         # Health's finding. The checkpoint works, but the memory that it keeps is that of a guest that hangs.
         "real-fault": "standard",
         "may-not-shut-down": f"{STOPPING} set-stopping",

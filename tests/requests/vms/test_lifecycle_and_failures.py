@@ -34,6 +34,7 @@ from hvgui.requests.vms.lifecycle import (
     VmRequest,
 )
 from hvgui.requests.vms.memory_and_processors import SetLoad
+from hvgui.requests.vms.restart import RestartVm
 from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
 from tests.harness.clusters.wording import MAX_LETTERS, WIDE, largest, message_problems, title_problems
 from tests.harness.request_cases.every_request import ONE_OF_EACH
@@ -52,6 +53,7 @@ ALLOWED = {
     },
     ShutDownVm: {VmState.RUNNING},
     ResetVm: {VmState.RUNNING},
+    RestartVm: {VmState.RUNNING},
     PauseVm: {VmState.RUNNING},
     SaveVm: {VmState.RUNNING, VmState.PAUSED},
     ResumeVm: {VmState.PAUSED},

@@ -264,6 +264,26 @@ def test_several_vms_are_shut_down_or_started_with_one_confirmation(admin):
     assert followed.cluster.vms[web01].is_running and followed.cluster.vms[web02].is_running
 
 
+def test_partners_restart_in_turn_with_the_time_that_a_guest_needs(admin, qtbot):
+    followed = admin.followed
+    followed.window.services.run_command("vm.restart", refs=(vm_ref(followed.vm("DC01")), vm_ref(followed.vm("DC02"))))
+    confirmation = admin.confirmation()
+    assert confirmation.sentence.text() == "Restart 2 VMs on the practice cluster?"
+    assert confirmation.focusWidget() is confirmation.buttons.cancel
+    for wrong in ("soon", "5 h"):
+        confirmation.guest_time.control.setText(wrong)
+        qtbot.waitUntil(lambda: confirmation.answer.brief.rating is Rating.BAD)
+        assert confirmation.proposal is None and not confirmation.buttons.main.isEnabled()
+    confirmation.guest_time.control.setText("2 min")
+    assert admin.confirmation().proposal.guest_time.seconds == 120
+    admin.send(confirmation)
+    for _ in range(40):
+        if followed.bridge.unended_steps():
+            followed.read(15, every=15)
+    assert [type(request) for request in admin.applied] == [ShutDownVm, StartVm] * 2
+    assert not admin.grown and not followed.bridge.steps[-1].has_open_failure
+
+
 def test_a_disk_is_expanded_and_a_fix_of_health_is_carried_out(admin, qtbot):
     followed = admin.followed
     vm = followed.vm("SQL01")

@@ -174,7 +174,7 @@ def is_speed_made_up(cluster: Cluster, san_id: SanId) -> bool:
 
 
 def _demand_of(cluster: Cluster, vm: VirtualMachine) -> Demand:
-    if vm.state is VmState.STARTING:
+    if vm.is_booting:
         san_id = boot_san(cluster, vm)
         on_node: Demand = [((BOOTS_ON_NODE, vm.owner), 1.0)]
         return on_node if san_id is None else [*on_node, ((BOOTS_FROM_SAN, san_id), 1.0)]

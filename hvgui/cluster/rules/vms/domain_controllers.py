@@ -18,13 +18,16 @@ def name_stem(vm: VirtualMachine) -> str:
     return numbered[1]
 
 
+def controller_stem(vm: VirtualMachine) -> str:
+    """Return what the names of one domain's controllers have in common. Its first one often has no number."""
+    return name_stem(vm) or vm.name.partition(".")[0].casefold()
+
+
 def may_be_controller(vm: VirtualMachine) -> bool:
     """Return whether a VM is a domain controller, or is named like one. A name never counts against a fact."""
     if vm.guest.is_domain_controller:
         return True
-    # A domain's only controller often has no number.
-    name = name_stem(vm) or vm.name.partition(".")[0].casefold()
-    return not vm.guest.is_no_controller and _CONTROLLER.search(name) is not None
+    return not vm.guest.is_no_controller and _CONTROLLER.search(controller_stem(vm)) is not None
 
 
 def advice_for_twin(*, may_be_controller: bool) -> str:

@@ -63,7 +63,14 @@ MAX_FILLING = 64
 
 _STANDARD_ERRORS_TO_TURN_OFF = 2.0
 """Standard errors subtracted from a load's slope here, where a wrong decision only costs some power."""
-_MOVES_VMS = (TaskKind.START, TaskKind.FAILOVER, TaskKind.SAVE, TaskKind.SHUT_DOWN, TaskKind.MEMORY_RESTART)
+_MOVES_VMS = (
+    TaskKind.START,
+    TaskKind.FAILOVER,
+    TaskKind.SAVE,
+    TaskKind.SHUT_DOWN,
+    TaskKind.MEMORY_RESTART,
+    TaskKind.RESTART,
+)
 
 AHEAD_SECONDS = NODE_BOOT_SECONDS + 120.0
 """How far ahead the load is forecast: the time until a node has booted and received its first VMs. An estimate."""

@@ -27,7 +27,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.settings import PlanStep
-from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import StartAction, StopAction
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.quorum import members
@@ -142,8 +142,9 @@ def _stop_vms(world: World, shutdown: Shutdown) -> None:
         vm = cluster.vms[vm_id]
         if not _is_stopped_by(shutdown, vm):
             continue
-        if vm.task is not None and cluster.tasks[vm.task].state is TaskState.QUEUED:
-            world.procedures[vm.task].cancel(world)
+        task = cluster.task_of(vm)
+        if task is not None and task.phase in (Phase.QUEUED, Phase.WAITING_FOR_TURN):
+            world.procedures[task.id].cancel(world)
             vm = cluster.vms[vm_id]
         action = shutdown.action if vm.highly_available else vm.automatic.stop
         is_free = vm.state in (VmState.RUNNING, VmState.PAUSED)

@@ -1,8 +1,8 @@
 """Starts, shuts down, turns off, saves, pauses, resumes and resets VMs.
 
 Starting, shutting down and saving take time, so each has a procedure: `Start`, `ShutDown` and `Save`. As in Hyper-V,
-none of them can be canceled. The other requests take effect at once. The merge of an automatic checkpoint is the last
-phase of a shutdown, and the only task of turning a VM off.
+none of them can be canceled. The other requests take effect at once, and a guest that was reset then boots. The merge
+of an automatic checkpoint is the last phase of a shutdown, and the only task of turning a VM off.
 
 If the node goes down, the task fails. A VM that was booting, shutting down or being saved is lost. One that was still
 waiting to start, or reading its saved state, stays off or saved, and is started again later.
@@ -30,16 +30,17 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
-from hvgui.cluster.rules.legacy_engine_rules import starts_give_up_early
+from hvgui.cluster.rules.legacy_engine_rules import resets_skip_the_boot, starts_give_up_early
 from hvgui.cluster.rules.storage.written_images import why_disks_dont_open
+from hvgui.cluster.rules.vms.boots import next_boot_seconds
 from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.cluster.values.units import format_bytes, format_compared_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes, nanoseconds
 from hvgui.engine.cluster_service import group_sets, storage_site_timer
 from hvgui.engine.procedures.vms import automatic_checkpoints
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state import record_updates
-from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.state.written_images import note_written
 from hvgui.engine.storage import transfers
@@ -167,6 +168,36 @@ def _reset(world: World, request: ResetVm) -> None:
         record_updates.keep_vm(world, replace(restarted, assigned_bytes=restarted.assigned_bytes - lacking_bytes))
     world.pending.vm_changed(vm.id)
     world.log_event("reset", f"{vm.name} was reset", Level.WARNING, vm=vm.id, node=vm.owner)
+    if not resets_skip_the_boot(world.cluster):
+        _boot_after_reset(world, vm.id)
+
+
+def _boot_after_reset(world: World, vm_id: VmId) -> None:
+    """Let the guest boot. No task holds the VM meanwhile, because Hyper-V calls it Running and accepts any command."""
+    vm = world.cluster.vms[vm_id]
+    ends_ns = world.now_ns + nanoseconds(next_boot_seconds(world.cluster, vm))
+    record_updates.keep_vm(world, replace(vm, boot_ends_ns=ends_ns))
+    world.agenda.add(ends_ns, Class.STEP, BootDue(vm_id, ends_ns))
+    world.log_event("boot-began", f"The guest of {vm.name} is booting", vm=vm_id, node=vm.owner)
+
+
+class BootDue(AgendaEntry, frozen=True, gc=False, tag="boot"):
+    """The guest of a VM that was reset has booted."""
+
+    vm: VmId
+    ends_ns: int
+
+    def counts(self, world: World) -> bool:
+        vm = world.cluster.vms.get(self.vm)
+        return vm is not None and vm.boot_ends_ns == self.ends_ns
+
+
+@handles(BootDue)
+def _end_boot(world: World, entry: BootDue) -> None:
+    vm = world.cluster.vms[entry.vm]
+    record_updates.keep_vm(world, replace(vm, boot_ends_ns=None))
+    if vm.is_running:
+        world.log_event("boot-ended", f"The guest of {vm.name} has booted", vm=vm.id, node=vm.owner)
 
 
 @handles(DeleteSavedState)
@@ -395,7 +426,7 @@ class ShutDown(Procedure, frozen=True, kw_only=True, tag="shut-down"):
         record_updates.end_task(world, self.task, TaskState.CANCELLED, text)
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        _fail_with_node(world, self, node, f"Shutting down {world.cluster.vms[self.vm].name}")
+        fail_with_node(world, self, node, f"Shutting down {world.cluster.vms[self.vm].name}")
 
     def storage_lost(self, world: World, cause: str) -> None:
         _fail_without_storage(world, self, cause, f"Shutting down {world.cluster.vms[self.vm].name}")
@@ -416,6 +447,26 @@ def begin_shut_down(world: World, procedure: ShutDown, vm: VirtualMachine) -> No
     record_updates.keep_vm(world, replace(vm, state=VmState.STOPPING))
     _log_step(world, procedure, "shut-down-began", f"{vm.name} is shutting down")
     keep_until(world, procedure, record_updates.shutdown_seconds(world, vm))
+
+
+def start_after_shutdown(world: World, procedure: Procedure, start_type: type[Start]) -> None:
+    """Start the VM that a restart has shut down, as a part of the same task."""
+    vm = world.cluster.vms[procedure.vm]
+    if problems := blockers(start_problems(world.cluster, vm)):
+        leave_off(world, procedure, problems[0].message)
+        return
+    start_earlier_sets(world, vm.id)
+    phase, step, held_bytes = first_step_of_start(world, vm)
+    world.cluster.put(replace(world.cluster.tasks[procedure.task], reserved_bytes=held_bytes))
+    record_updates.enter(world, procedure.task, phase)
+    starting = start_type(**procedure_fields(world, procedure.task, vm, vm.owner), step=step)
+    begin_start(world, starting, world.cluster.vms[vm.id])
+
+
+def leave_off(world: World, procedure: Procedure, why: str) -> None:
+    """End a restart whose VM can't start again."""
+    text = f"{world.cluster.vms[procedure.vm].name} was shut down, and didn't start again. {why}"
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, text)
 
 
 # Saving
@@ -452,7 +503,7 @@ class Save(Procedure, frozen=True, kw_only=True, tag="save"):
 
     def node_lost(self, world: World, node: NodeId) -> None:
         _close_flow(world, self.flow)
-        _fail_with_node(world, self, node, f"Saving {world.cluster.vms[self.vm].name}")
+        fail_with_node(world, self, node, f"Saving {world.cluster.vms[self.vm].name}")
 
     def storage_lost(self, world: World, cause: str) -> None:
         _close_flow(world, self.flow)
@@ -483,7 +534,8 @@ def _fail_without_storage(world: World, procedure: Procedure, cause: str, doing:
     record_updates.end_task(world, procedure.task, TaskState.FAILED, f"{doing} failed because {cause}")
 
 
-def _fail_with_node(world: World, procedure: Procedure, node: NodeId, doing: str) -> None:
+def fail_with_node(world: World, procedure: Procedure, node: NodeId, doing: str) -> None:
+    """End a task whose VM is lost with its node. `doing` begins the message."""
     record_updates.lose_vm(world, procedure.vm)
     record = world.cluster.nodes[node]
     text = f"{doing} failed because {record.name} {record.fate}, together with the virtual machine"

@@ -18,10 +18,8 @@ from hvgui.engine.procedures.vms.memory_and_processors import set_memory
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
-from hvgui.engine.state.procedure import Procedure, procedure_fields
+from hvgui.engine.state.procedure import procedure_fields
 from hvgui.requests.checks.memory_checks import rounded_settings
-from hvgui.requests.checks.start_checks import start_problems
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 
@@ -54,7 +52,7 @@ class ShutDownForMemory(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shut
         if settings is not None:
             set_memory(world, SetMemory(self.vm, settings))
         if automatic_checkpoints.merge_after_stop(world, self.vm, MergeForMemory) is None:
-            _start_again(world, self)
+            lifecycle.start_after_shutdown(world, self, StartWithMemory)
 
 
 class MergeForMemory(MergeProcedure, frozen=True, kw_only=True, tag="merge-for-memory"):
@@ -62,27 +60,9 @@ class MergeForMemory(MergeProcedure, frozen=True, kw_only=True, tag="merge-for-m
 
     def report_end(self, world: World, state: TaskState, text: str) -> None:
         if state is TaskState.SUCCEEDED:
-            _start_again(world, self)
+            lifecycle.start_after_shutdown(world, self, StartWithMemory)
         else:
-            _leave_off(world, self, text)
-
-
-def _start_again(world: World, procedure: Procedure) -> None:
-    vm = world.cluster.vms[procedure.vm]
-    if problems := blockers(start_problems(world.cluster, vm)):
-        _leave_off(world, procedure, problems[0].message)
-        return
-    lifecycle.start_earlier_sets(world, vm.id)
-    phase, step, held_bytes = lifecycle.first_step_of_start(world, vm)
-    world.cluster.put(replace(world.cluster.tasks[procedure.task], reserved_bytes=held_bytes))
-    record_updates.enter(world, procedure.task, phase)
-    start = StartWithMemory(**procedure_fields(world, procedure.task, vm, vm.owner), step=step)
-    lifecycle.begin_start(world, start, world.cluster.vms[vm.id])
-
-
-def _leave_off(world: World, procedure: Procedure, why: str) -> None:
-    text = f"{world.cluster.vms[procedure.vm].name} was shut down, and didn't start again. {why}"
-    record_updates.end_task(world, procedure.task, TaskState.FAILED, text)
+            lifecycle.leave_off(world, self, text)
 
 
 class StartWithMemory(lifecycle.Start, frozen=True, kw_only=True, tag="start-with-memory"):

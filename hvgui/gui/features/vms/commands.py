@@ -29,6 +29,7 @@ from hvgui.requests.vms.lifecycle import (
     TurnOffVm,
     VmRequest,
 )
+from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import UpdateVmVersion
 
 if TYPE_CHECKING:
@@ -104,6 +105,18 @@ COMMANDS = (
         needs_cluster=True,
     ),
     with_real_step(SHUT_DOWN, takes_several=True),
+    with_real_step(
+        Command(
+            "vm.restart",
+            "Restart",
+            VM_MENU,
+            VM,
+            "refresh",
+            request=partial(_vm_request, RestartVm),
+            explanation="Shuts the guest down, and starts it again. Several VMs restart one after another.",
+        ),
+        takes_several=True,
+    ),
     with_real_step(Command("vm.save", "Save", VM_MENU, VM, "device-floppy", request=partial(_vm_request, SaveVm))),
     with_real_step(Command("vm.pause", "Pause", VM_MENU, VM, "player-pause", request=partial(_vm_request, PauseVm))),
     with_real_step(Command("vm.resume", "Resume", VM_MENU, VM, "player-play", request=partial(_vm_request, ResumeVm))),

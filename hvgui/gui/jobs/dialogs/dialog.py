@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 from functools import partial
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
@@ -12,8 +13,9 @@ from PySide6.QtGui import QKeyEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QDialog, QWidget
 from shiboken6 import isValid
 
-from hvgui.cluster.results.brief import Brief, Detail
+from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.cluster.results.harm import NO_HARM
+from hvgui.cluster.results.last_partner_answer import led_by_last_partner
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
@@ -49,8 +51,9 @@ from hvgui.gui.widgets.dialogs import Page, anyway
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, SIZE, GraphDialog
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
+from hvgui.requests.checks.partner_checks import last_partner_warnings
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.problems import UNKNOWN_CODES
+from hvgui.requests.core.problems import UNKNOWN_CODES, Problem
 from hvgui.requests.core.request import Request, vm_name
 
 J = TypeVar("J", bound=Job[Any])
@@ -264,11 +267,21 @@ class JobDialog(GraphDialog, Generic[J]):
         if isinstance(fix, RemedyJob):
             self._open_cure(fix)
             return
-        if fix.question:
-            question = QuestionDialog(self, fix.question, name="confirm fix", verb=fix.label)
-            question.accepted.connect(partial(self.apply_fix, Fix(fix.label, fix.first)))
-            question.open()
-            return
+        last_partners = last_partner_warnings(self.bridge.cluster, fix.first)
+        if fix.question or last_partners:
+            self._confirm_fix(fix, last_partners)
+        else:
+            self._carry_out_fix(fix)
+
+    def _confirm_fix(self, fix: Fix, warnings: Sequence[Problem]) -> None:
+        question = QuestionDialog(self, fix.question or f"{fix.label}?", name="confirm fix", verb=fix.label)
+        if warnings:
+            remarks = [Remark(Rating.WARNING, str(warning), warning.code) for warning in warnings]
+            question.answer.show_brief(led_by_last_partner(Brief("", Rating.WARNING), remarks))
+        question.accepted.connect(partial(self._carry_out_fix, fix))
+        question.open()
+
+    def _carry_out_fix(self, fix: Fix) -> None:
         self._focus_for_phase()
         self.bridge.submit_all(fix.first, starts_clock=True)
         if fix.instead is not None:

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 from concurrent.futures import Future
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
-from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.units import NANOSECONDS, format_seconds
 from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
@@ -30,12 +32,14 @@ from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, progress_bar, push_button, spring, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.difference_table import DifferenceTable
-from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.forms.fields import Field, quantity, text
+from hvgui.gui.widgets.forms.quantity_field import DURATION
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.allowed import is_sequence, restarted_vms, split_into_steps
+from hvgui.real_cluster.steps.boot_watch import GuestTime
 from hvgui.real_cluster.steps.cautions import before_a_step
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
@@ -52,6 +56,7 @@ if TYPE_CHECKING:
 _WIDTH = 720
 _PROGRESS_PIXELS = 8
 _TYPING_MS = 700
+_MAX_GUEST_SECONDS = 4 * 3600
 _PATIENCE_NS = 10 * NANOSECONDS
 _WIDTH_WITH_TABLE = 860
 _SHOWS_COMMANDS = "confirmation/shows commands"
@@ -83,13 +88,15 @@ class ConfirmStep(QuestionDialog):
         self._is_preview = not self._is_allowed()
         self._is_practice = bridge.following is not None and bridge.following.is_practice
         self.line = text("step field", tr(self._question.caption), wanted.text, example=tr(self._question.placeholder))
+        self._is_restart = bool(restarted_vms(self._requests))
+        self.guest_time = _make_guest_time_field(bridge.cluster)
         where = "{step} on the practice cluster?" if self._is_practice else "{step} on the real cluster?"
         super().__init__(
             parent,
             tr(where, step=self._title()),
             name="confirm step",
             verb=self._send_text(),
-            field=self.line if self._question.caption else None,
+            field=self._choose_field(),
             answer=AnswerView(None, "step forecast", max_lines=6),
         )
         self.proposal: StepProposal | None = None
@@ -107,11 +114,18 @@ class ConfirmStep(QuestionDialog):
         bridge.destroyed.connect(self.deleteLater)
         self._check()
 
+    def _choose_field(self) -> Field[Any] | None:
+        if self._is_restart:
+            return self.guest_time
+        return self.line if self._question.caption else None
+
     def _add_parts(self) -> None:
-        self.line.changed.connect(self._wait_for_typing)
-        if self.field is None:
-            self.line.setParent(self)
-            self.line.hide()
+        for field in (self.line, self.guest_time):
+            field.changed.connect(self._wait_for_typing)
+            if field is not self.field:
+                field.setParent(self)
+                field.hide()
+        if self.field is not self.line:
             self.prefer_cancel()
         self._progress = progress_bar(self)
         self._facts = self._make_facts()
@@ -133,7 +147,7 @@ class ConfirmStep(QuestionDialog):
 
     def _count_lines(self) -> int:
         """Return the dialog's height, in lines of text."""
-        if self._has_table and not self._commands.isHidden():
+        if self._is_restart or (self._has_table and not self._commands.isHidden()):
             return 42
         if self._has_table and len(self._requests) == 1 and self._kind.recorded_as not in REVERTING_KINDS:
             return 35 if self.field else 32  # It only has a few rows.
@@ -196,7 +210,8 @@ class ConfirmStep(QuestionDialog):
         if not is_sequence(self._requests):
             return ""
         if restarted_vms(self._requests):
-            return tr("Shut down and change")
+            has_change = any(not isinstance(request, ShutDownVm | StartVm) for request in self._requests)
+            return tr("Shut down and change" if has_change else "Restart")
         request_types = {type(request) for request in self._requests}
         if request_types in ({StartVm}, {ShutDownVm}):
             return tr(self._kind.verb)
@@ -237,6 +252,10 @@ class ConfirmStep(QuestionDialog):
         if self._question.if_empty and not entered:
             self._show_waiting(tr(self._question.if_empty), is_busy=False)
             return
+        if why_not := self._why_no_guest_time():
+            self._show_waiting("", is_busy=False)
+            self.answer.show_sentence(why_not, Rating.BAD)
+            return
         self._show_waiting(tr("Reading {cluster}, and making a fresh forecast...", cluster=self._bridge.name))
         requests = self._requests
         if self._question.caption:
@@ -245,8 +264,21 @@ class ConfirmStep(QuestionDialog):
             withhold_failed_steps(self._gate, self._bridge.following)  # Another window may have run the test.
         propose = self._gate.preview if self._is_preview else self._gate.prepare
         self._asked_ns = self._bridge.present_ns
-        self._preparing = propose(requests, {"ExportFolder": entered}, self._wanted.selected_vms, self._seen_vms)
+        self._preparing = propose(
+            requests,
+            {"ExportFolder": entered},
+            self._wanted.selected_vms,
+            self._seen_vms,
+            guest_time=GuestTime(self.guest_time.value),
+        )
         self._bridge.follow(self._preparing, self._on_proposal)
+
+    def _why_no_guest_time(self) -> str:
+        why_not = self.guest_time.why_unread()
+        if not why_not and not 0 <= self.guest_time.value <= _MAX_GUEST_SECONDS:
+            why_not = tr("Enter up to 4 hours for the time that a guest needs.")
+        self.guest_time.mark(is_wrong=bool(why_not))
+        return why_not
 
     def _show_wait(self) -> None:
         """Say what the forecast waits for, and offer to go on if that takes long."""
@@ -391,7 +423,7 @@ class ConfirmStep(QuestionDialog):
 
     def _set_sending(self, is_sending: bool) -> None:
         self._is_sending = is_sending
-        for part in (self.line, self.buttons.cancel):
+        for part in (self.line, self.guest_time, self.buttons.cancel):
             part.setEnabled(not is_sending)
 
     def _on_sent(self, answer: Future[str]) -> None:
@@ -407,7 +439,7 @@ class ConfirmStep(QuestionDialog):
         """Enter only sends while the main button has the focus, and then the button takes it."""
         if event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             super().keyPressEvent(event)
-        elif self.line.control.hasFocus() and self.proposal is None:
+        elif self.field is not None and self.field.control.hasFocus() and self.proposal is None:
             self._check()
 
     def fit_to_text(self) -> None:
@@ -425,6 +457,13 @@ class ConfirmStep(QuestionDialog):
         self._typing.stop()
         self._stop_preparing()
         super().done(result)
+
+
+def _make_guest_time_field(cluster: Cluster) -> Field[float]:
+    assumed = marked(format_seconds(cluster.profile.timings.boot_seconds))
+    tip = "Enter the time that its services take to start. hvgui also waits this much longer than 15 minutes for a VM."
+    hint = tr("from its start until the next VM stops")
+    return quantity("guest time", tr("&Time that a guest needs"), None, DURATION, empty=assumed, hint=hint, tip=tr(tip))
 
 
 def _has_verdict(brief: Brief, verdict: StatedVerdict) -> bool:

@@ -12,6 +12,7 @@ from hvgui.cluster.results.afterward_answer import margin_of, with_row
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, CautionDetail, Detail, Remark, brief_of, extended, rests_on, sentences_of
 from hvgui.cluster.results.harm_answer import DATA_LOSS
+from hvgui.cluster.results.last_partner_answer import LAST_PARTNER, led_by_last_partner
 from hvgui.cluster.results.rating import NEUTRAL, Rating, worst_rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.results.time_range import TimeRange
@@ -25,8 +26,9 @@ from hvgui.gui.widgets.uncertainty_note import without_wide_range
 from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown, saves_vm_first
 from hvgui.real_cluster.steps.busy_storage import MEASURED_WAIT
 from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward, with_redundancy_as_warning
-from hvgui.real_cluster.steps.difference.duration import add_durations
+from hvgui.real_cluster.steps.difference.duration import StepDuration, add_durations
 from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.requests.checks.partner_checks import warning_of
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.difference.vm_values import ChangeSubject
@@ -47,8 +49,17 @@ def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Rem
     brief = extended(brief, _list_remarks(proposal, predicted, cluster), _list_details(proposal, cluster))
     brief = _add_verdict_afterward(with_row(brief, answers), proposal)
     if job_verdict is not None and before_a_step(job_verdict.rating).rank > brief.rating.rank:
-        return extended(brief, [Remark(before_a_step(job_verdict.rating), job_verdict.text)])
-    return brief
+        brief = extended(brief, [Remark(before_a_step(job_verdict.rating), job_verdict.text)])
+    return _with_last_partners(brief, proposal)
+
+
+def _with_last_partners(brief: Brief, proposal: StepProposal) -> Brief:
+    """Return the answer led by the last partners that the poll shows. The rehearsals know less of who is up."""
+    warnings = [Remark(Rating.WARNING, warning_of(last).message, LAST_PARTNER) for last in proposal.last_partners]
+    forecasts = (part.forecast for part in proposal.every_step if part.forecast is not None)
+    problems = (problem for forecast in forecasts for problem in forecast.problems)
+    rehearsed_texts = {str(problem) for problem in problems if problem.code == LAST_PARTNER}
+    return led_by_last_partner(brief, warnings, rehearsed_texts)
 
 
 def verdict_afterward(proposal: StepProposal) -> StatedVerdict | None:
@@ -136,7 +147,8 @@ def _add_time(brief: Brief, proposal: StepProposal, cluster: Cluster) -> Brief:
         brief = replace(brief, outcome=f"{brief.outcome} {saving}".lstrip())
     if any(is_checkpoint_time_unknown(cluster, request) for request in requests):
         return replace(brief, figures=())
-    seconds, time_range = add_durations([part.duration for part in proposal.every_step])
+    durations = [part.duration for part in proposal.every_step]
+    seconds, time_range = add_durations([*durations, _time_after_boots(proposal, cluster)])
     time = whole_time(seconds, time_range)
     if time_range is not None:
         brief = _explain_range(brief, time_range)
@@ -144,6 +156,13 @@ def _add_time(brief: Brief, proposal: StepProposal, cluster: Cluster) -> Brief:
         # No reading tells how long a guest takes to boot or to shut down.
         time = replace(time, label=marked(time.label))
     return replace(brief, figures=(time,))
+
+
+def _time_after_boots(proposal: StepProposal, cluster: Cluster) -> StepDuration:
+    """Return how much longer the guests need than the boots of the rehearsal."""
+    count = sum(isinstance(part.request, StartVm) for part in proposal.every_step)
+    more_seconds = proposal.guest_time.seconds - cluster.profile.timings.boot_seconds
+    return StepDuration(count * max(0.0, more_seconds))
 
 
 def _choose_headline(proposal: StepProposal) -> Brief | None:

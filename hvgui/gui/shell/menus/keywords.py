@@ -32,7 +32,8 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "file.connect": ("practice cluster",),
     "vm.connect": ("console", "vmconnect"),
     "vm.turn-off": ("power off",),
-    "vm.reset": ("reboot", "restart"),
+    "vm.reset": ("hard restart",),
+    "vm.restart": ("reboot",),
     "failure.simulate": ("outage", "fail", "crash"),
     "failure.restore": (
         *("Restore link", "Restore LUN", "Restore this SAN", "Restore storage path", "Restore drive"),

@@ -114,7 +114,7 @@ _VM: Layout = (
     _submenu(
         "Power",
         "power",
-        *("vm.shut-down", "vm.start-on", "vm.save", "vm.pause", LINE),
+        *("vm.shut-down", "vm.restart", "vm.start-on", "vm.save", "vm.pause", LINE),
         *("vm.force-shut-down", "vm.turn-off", "vm.reset", "vm.delete-saved-state"),
     ),
     "vm.snapshot",

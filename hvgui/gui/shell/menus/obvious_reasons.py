@@ -17,6 +17,7 @@ _NEED_A_RUNNING_VM = frozenset(
         "vm.force-shut-down",
         "vm.turn-off",
         "vm.reset",
+        "vm.restart",
         "vm.disk-management",
         "vm.generalise",
     }

@@ -16,8 +16,9 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import ResetVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart import RestartVm
 
-_RESTARTS = (ResetVm, ResizeVm, RestartWithMemory)
+_RESTARTS = (ResetVm, RestartVm, ResizeVm, RestartWithMemory)
 """Requests whose VM runs before and afterward, so that its state doesn't show the interruption."""
 
 

@@ -10,6 +10,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller, name_stem
+from hvgui.cluster.rules.vms.partners import controllers_on_one_node
 from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.host_rules import affinity_conflict
@@ -39,11 +40,10 @@ def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 def groups_on_one_node(cluster: Cluster) -> Iterator[tuple[str, list[VirtualMachine]]]:
     """Return the VMs that seem to be redundant, share a node and have no rule, with a name for them."""
     running = [vm for vm in cluster.vms.values() if vm.is_running]
-    controllers = _domain_controllers(running)
-    groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS_GROUP: controllers}
+    groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS_GROUP: controllers_on_one_node(cluster)}
     for vm in running:
         stem = name_stem(vm)
-        if stem and vm.priority > Priority.LOW and all(vm is not controller for controller in controllers):
+        if stem and vm.priority > Priority.LOW and not may_be_controller(vm):
             groups.setdefault(stem, []).append(vm)
     for name, vms in groups.items():
         is_few = len(vms) <= _MAX_GUESSED_GROUP_SIZE or name == _CONTROLLERS_GROUP
@@ -53,22 +53,6 @@ def groups_on_one_node(cluster: Cluster) -> Iterator[tuple[str, list[VirtualMach
 
 def _share_a_node(vms: Sequence[VirtualMachine]) -> bool:
     return len(vms) > 1 and len({vm.owner for vm in vms}) == 1
-
-
-def _domain_controllers(running: Sequence[VirtualMachine]) -> list[VirtualMachine]:
-    """Return the domain controllers. Names only count while fewer than two are known, and never against a fact."""
-    known = [vm for vm in running if vm.guest.is_domain_controller]
-    if len(known) > 1:
-        return known
-    by_stem: dict[str, list[VirtualMachine]] = {}
-    for vm in running:
-        if may_be_controller(vm):
-            by_stem.setdefault(name_stem(vm), []).append(vm)
-    guessed = [vm for vms in by_stem.values() for vm in vms]
-    if _share_a_node(guessed):
-        return guessed
-    # APP-DC1 may only be in data center 1, so it doesn't make up for DC1 and DC2 on one node.
-    return next(filter(_share_a_node, by_stem.values()), guessed)
 
 
 def _has_placement_rule(cluster: Cluster, vms: Sequence[VirtualMachine]) -> bool:

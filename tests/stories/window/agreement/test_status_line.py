@@ -40,7 +40,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.verdicts.vm_statements import unavailable_vms
-from hvgui.requests.vms.lifecycle import ShutDownVm
+from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm
 from tests.harness.engine.engine_world import guest, lab_record
 from tests.harness.engine.site_labs import NORTH, stored, two_sites
 from tests.harness.window.cut_text import cut_texts
@@ -222,6 +222,13 @@ def test_unaffected_vm_keeps_its_own_status_during_a_failure(story: Story) -> No
     story.ask(ShutDownVm(VmId(6)))
     story.says("is shutting down. The guest is stopping its services.")
     assert "NODE1" not in story.line.text
+
+
+@pytest.mark.thorough
+def test_reset_vm_says_that_its_guest_is_booting(story: Story) -> None:
+    select_object(story.app, vm_ref(6))
+    story.ask(ResetVm(VmId(6)))
+    story.says("is booting after a reset. Clients can connect as soon as the guest has booted.")
 
 
 @pytest.mark.thorough

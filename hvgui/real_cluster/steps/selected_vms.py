@@ -1,4 +1,4 @@
-"""What Shut down and change owes to the VMs that aren't up: they come first, are waited for, or are named."""
+"""What a restart owes to selected VMs and partners that aren't up: they come first, are waited for, or are named."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vms.partners import LastPartners
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
@@ -14,6 +15,7 @@ from hvgui.exchange.recording.step_records import INTERRUPTING_KINDS, RealStepKi
 from hvgui.real_cluster.steps.absent_vms import AbsentVm, Prospect, VmPresence
 from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE, is_sequence, objections, restarted_vms, vm_id_of
 from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing, kind_for
+from hvgui.real_cluster.steps.live_partners import LivePartners
 from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.damage import does_damage
@@ -34,6 +36,7 @@ class SelectedVms:
         self.by_guid = {vm.guid.lower(): vm for vm in cluster.vms.values() if vm.id in vms}
         self._cluster = cluster
         self._presence = presence
+        self.partners = LivePartners(cluster, presence)
         interrupted = ((self.by_guid.get(guid), step) for guid, step in presence.interrupted.items())
         self.left_off = {vm.id: step for vm, step in interrupted if vm is not None and not vm.state.holds_memory}
         """Those that an interrupted sequence has left off, each with its last step."""
@@ -58,18 +61,20 @@ class SelectedVms:
         is_busy = self._presence.is_busy(last.sent.goal.vm)
         return is_wanted and not is_busy and not why_not_start(self._cluster.vms[vm], self._cluster)
 
-    def find_overlaps(self, requests: Sequence[Request]) -> Iterator[tuple[AbsentVm, str]]:
-        """Yield each VM that isn't up, with the names of those that the steps would shut down without it."""
+    def find_overlaps(self, requests: Sequence[Request]) -> Iterator[tuple[AbsentVm, list[VirtualMachine]]]:
+        """Yield each VM that isn't up, with those that the steps would shut down without it."""
         restarted = restarted_vms(requests)
         if not restarted:
             return
-        for absent in self._presence.find_absent(self.by_guid):
+        of_any_restart = {*self.by_guid, *self._presence.list_vms_of_steps()}
+        awaited_ids = {vm: of_any_restart | self.partners.ids_for(vm) for vm in restarted}
+        for absent in self._presence.find_absent(set[str]().union(*awaited_ids.values())):
             vm = self.by_guid[absent.id].id if absent.id in self.by_guid else VmId(-1)
             # Once the steps have started it, they wait for it.
             earlier = requests[: requests.index(StartVm(vm))] if StartVm(vm) in requests else requests
             stopped = [step.vm for step in earlier if isinstance(step, ShutDownVm) and step.vm in restarted]
-            if others := [self._cluster.vms[other].name for other in stopped if other != vm]:
-                yield absent, list_names(others, MAX_STEPS_AT_ONCE)
+            if others := [other for other in stopped if other != vm and absent.id in awaited_ids[other]]:
+                yield absent, [self._cluster.vms[other] for other in others]
 
     def find_awaited(self, requests: Sequence[Request]) -> AbsentVm | None:
         """Return a VM that is coming up. The first to be stopped counts too, as a booting guest refuses a shutdown."""
@@ -78,17 +83,33 @@ class SelectedVms:
             absent_vms += filter(None, [self._presence.as_read(self._cluster.vms[vm].guid.lower())])
         return next((absent for absent in absent_vms if absent.prospect is Prospect.COMING_UP), None)
 
-    def warn(self, requests: Sequence[Request]) -> Iterator[str]:
-        """Yield a warning for each VM that may be unavailable while these steps shut another one down."""
+    def warn(self, requests: Sequence[Request], last_partners: Sequence[LastPartners]) -> Iterator[str]:
+        """Yield a warning for each VM that may be unavailable while these steps shut another one down.
+
+        Those that the warnings on `last_partners` name aren't named twice.
+        """
+        named: set[tuple[str, VmId]] = set()
+        for last in last_partners:
+            named.update((absent.guid.lower(), vm.id) for absent, _ in last.absent for vm in last.stopping)
         for absent, others in self.find_overlaps(requests):
-            yield f"{absent.name} is {absent.condition}, so it may be unavailable at the same time as {others}."
+            if unnamed := [vm.name for vm in others if (absent.id, vm.id) not in named]:
+                names = list_names(unnamed, MAX_STEPS_AT_ONCE)
+                yield f"{absent.name} is {absent.condition}, so it may be unavailable at the same time as {names}."
+        if silent := self.list_without_heartbeat(requests):
+            names = list_names([vm.name for vm in silent], MAX_STEPS_AT_ONCE)
+            yield f"There is no heartbeat of {names}, so the next VM only waits {self._describe_boot()} for the boot."
+
+    def list_without_heartbeat(self, requests: Sequence[Request]) -> list[VirtualMachine]:
+        """Return the VMs that the steps start before they stop another, and whose heartbeat can't be waited for."""
         restarted = restarted_vms(requests)
         started = [self._cluster.vms[request.vm] for request in requests if isinstance(request, StartVm)]
         followed = (vm for vm in started if restarted and vm.id != restarted[-1])
-        if silent := [vm.name for vm in followed if not self._presence.expects_heartbeat(vm.guid.lower())]:
-            names = list_names(silent, MAX_STEPS_AT_ONCE)
-            boot = marked(format_seconds(self._cluster.profile.timings.boot_seconds))
-            yield f"There is no heartbeat of {names}, so the next VM only waits {boot} for the boot."
+        return [vm for vm in followed if not self._presence.expects_heartbeat(vm.guid.lower())]
+
+    def _describe_boot(self) -> str:
+        if entered_seconds := self._presence.guest_time.seconds:
+            return format_seconds(entered_seconds)
+        return marked(format_seconds(self._cluster.profile.timings.boot_seconds))
 
 
 def _without_what_is_done(requests: Sequence[Request], cluster: Cluster) -> tuple[Request, ...]:

@@ -1,0 +1,77 @@
+"""Applies the rule on partners to a followed cluster. Its polls and steps know more of who is up than a rehearsal."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from functools import partial
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vms.partners import Absence, LastPartners, find_last_partners, partners_of
+from hvgui.cluster.values.ids import VmId
+from hvgui.real_cluster.steps.absent_vms import VmPresence
+from hvgui.real_cluster.steps.allowed import restarted_vms
+from hvgui.real_cluster.steps.kinds.catalogue import has_row
+from hvgui.real_cluster.steps.own_copies import with_own_copies_marked
+from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.requests.checks.partner_checks import find_absence
+from hvgui.requests.vms.lifecycle import StartVm
+
+_STOPPING_MOVES = (TaskKind.QUICK_MIGRATION, TaskKind.MOVE)
+
+
+class LivePartners:
+    """The partners of a followed cluster's VMs, as of one reading."""
+
+    def __init__(self, cluster: Cluster, presence: VmPresence) -> None:
+        self._cluster = with_own_copies_marked(cluster, presence.steps)
+        self._presence = presence
+
+    def ids_for(self, vm: VmId | None) -> set[str]:
+        """Return Hyper-V's IDs of a VM's partners."""
+        vms = self._cluster.vms
+        if vm is None or vm not in vms:
+            return set()
+        return {vms[partner].guid.lower() for partner in partners_of(self._cluster, vms[vm])}
+
+    def find_last(self, steps: Sequence[StepProposal]) -> tuple[LastPartners, ...]:
+        """Return the groups that have no VM up at some time during these steps."""
+        restarted = restarted_vms([step.request for step in steps])
+        staying_down = {vm for step in steps for vm in self._list_stopped(step)}.difference(restarted)
+        found = find_last_partners(self._cluster, staying_down, partial(self._find_absence, (), ()))
+        started: set[VmId] = set()
+        for step in steps:
+            if isinstance(step.request, StartVm):
+                started.add(step.request.vm)
+            elif turn := [vm for vm in self._list_stopped(step) if vm in restarted]:
+                found += find_last_partners(self._cluster, turn, partial(self._find_absence, started, staying_down))
+        return tuple(found)
+
+    def _list_stopped(self, step: StepProposal) -> Iterator[VmId]:
+        for stop in step.request.planned_stops(self._cluster):
+            yield from stop.vms
+        yield from step.saved_vms
+        if step.forecast is not None and not has_row(step.request):
+            yield from (task.vm for task in step.forecast.tasks if task.kind in _STOPPING_MOVES)
+
+    def _find_absence(self, started: Collection[VmId], stopped: Collection[VmId], vm: VirtualMachine) -> Absence | None:
+        """A VM that the same steps have `started` before is waited for."""
+        if vm.id in started:
+            return None
+        if vm.id in stopped:
+            return Absence("stopped by the same steps")
+        absent = self._presence.judge(vm.guid.lower())
+        if absent is None:
+            return find_absence(self._cluster, vm)
+        return Absence(absent.condition, absent.is_certain)
+
+
+def find_unnamed(now: Sequence[LastPartners], confirmed: Sequence[LastPartners]) -> LastPartners | None:
+    """Return a group whose last VM would stop, although the confirmation hasn't said so."""
+    named = {(frozenset(last.group.vms), vm.id) for last in confirmed for vm in last.stopping}
+    for last in now:
+        members = frozenset(last.group.vms)
+        if any((members, vm.id) not in named for vm in last.stopping):
+            return last
+    return None
