@@ -14,7 +14,9 @@ $ConfirmPreference = 'None'
 $OwnName = $Folder -replace '.*\\'
 $Virtualization = 'root\virtualization\v2'
 
-function Test-OwnName([string] $Name) { @($OwnName, "$OwnName-renamed", "$OwnName-import", "$OwnName-copy", "$OwnName-live") -contains $Name }
+function Test-OwnName([string] $Name) {
+    @($OwnName, "$OwnName-renamed", "$OwnName-import", "$OwnName-copy", "$OwnName-live", "$OwnName-new") -contains $Name
+}
 
 function Test-InFolder([string] $Path) {
     $Path -notmatch '\\\.\.(\\|$)' -and "$Path\".StartsWith("$Folder\", 'OrdinalIgnoreCase')

@@ -88,6 +88,11 @@ def ignores_entered_folders(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 12)
 
 
+def new_vm_boots_from_disk(cluster: Cluster) -> bool:
+    """Return whether a new VM of generation 2 tries its disk before its ISO file, as it did up to hvgui 0.13."""
+    return _is_replay_up_to(cluster, 13)
+
+
 def forgets_base_images(cluster: Cluster) -> bool:
     """Return whether a VM runs and moves without the images that its disks build on, as it did up to hvgui 0.12."""
     return _is_replay_up_to(cluster, 12)

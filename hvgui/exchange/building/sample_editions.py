@@ -207,12 +207,17 @@ def _in_generation_2(record: ClusterRecord, _random: Random) -> ClusterRecord:
 
 def _with_image_for_tests(record: ClusterRecord, _random: Random) -> ClusterRecord:
     """Give the test servers differencing disks on one base image, which is on their volume."""
-    disks = [vm.disks[0] for vm in record.vms if _is_test_server(vm)]
+    return with_base_image(record, _is_test_server)
+
+
+def with_base_image(record: ClusterRecord, is_chosen: Callable[[VirtualMachine], bool]) -> ClusterRecord:
+    """Return a cluster in which the chosen VMs, which share a volume, start from differencing disks on one image."""
+    disks = [vm.disks[0] for vm in record.vms if is_chosen(vm)]
     volume = next(volume for volume in record.volumes if volume.id == disks[0].volume)
     image = replace(disks[0], name=_IMAGE_NAME, path=f"{volume.path}\\Images\\{_IMAGE_NAME}")
 
     def on_image(vm: VirtualMachine) -> VirtualMachine:
-        if not _is_test_server(vm):
+        if not is_chosen(vm):
             return vm
         child = replace(vm.disks[0], kind=DiskKind.DIFFERENCING, parent=image.path, file_bytes=_CHANGED_BYTES)
         return replace(vm, disks=(child, *vm.disks[1:]))

@@ -44,6 +44,9 @@ class RealStepKind(enum.Enum):
     TURN_OFF = "turn off"
     RESET = "reset"
     FORCE_SHUT_DOWN = "force shut down"
+    NEW_VM = "new vm"
+    CONFIGURE_ROLE = "configure role"
+    ADD_ADAPTER = "add adapter"
 
 
 SHUTDOWN_KINDS = (RealStepKind.SHUT_DOWN, RealStepKind.FORCE_SHUT_DOWN)
@@ -87,6 +90,8 @@ class FactSubject(enum.Enum):
     WRITTEN_FILE = "written file"
     """The path of a file that the VM writes to. After a revert, it writes to other files."""
     BASE_CHECKPOINT = "base checkpoint"
+    ADAPTER_COUNT = "adapter count"
+    """The VLAN and the switch. A new adapter has no ID until Hyper-V has added it."""
 
 
 class StepFact(msgspec.Struct, frozen=True):
@@ -98,6 +103,18 @@ class StepFact(msgspec.Struct, frozen=True):
     new: str
 
 
+class NewVmSettings(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What the commands of New VM give a VM, as far as readings show it."""
+
+    disk_path: str
+    memory: MemorySettings
+    vcpus: int
+    processor_compatibility: bool = False
+    vlan: int = 0
+    iso: str = ""
+    has_role: bool = False
+
+
 class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a reading has to show for a step to be done. It uses names and GUIDs, which survive a restart of hvgui."""
 
@@ -107,7 +124,7 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     vm: str = ""
     target: str = ""
     name: str = ""
-    """The name of the imported VM."""
+    """The name of the new or imported VM."""
     paths: tuple[str, ...] = ()
     """The paths of the disks that it creates, or the folders for the disks of the imported VM."""
     memory: tuple[MemorySettings, MemorySettings] | None = None
@@ -119,6 +136,7 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     """The ID of the VM that is copied, whose node is `target`. Hyper-V chooses the ID of the copy."""
     facts: tuple[StepFact, ...] = ()
     """What the rehearsal has changed of its VM, as far as the step intends that."""
+    new_vm: NewVmSettings | None = None
 
     @property
     def is_of_node(self) -> bool:

@@ -30,6 +30,11 @@ def has_same_adapter(request: SetAdapter, cluster: Cluster, vm: VirtualMachine) 
     yield value_is(f"The VLAN of {adapter.name}", f"([int] {real}.VlanSetting.AccessVlanId)", adapter.vlan)
 
 
+def has_same_adapter_count(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the guard that nobody has added an adapter meanwhile, as an earlier try may have."""
+    yield count_is(f"network adapters of {vm.name}", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
+
+
 def has_same_disk(request: ExpandDisk, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     """Yield the guards that the disk's slot still has the same file, with the same size."""
     disk = request.disk(cluster)

@@ -466,6 +466,7 @@ def _new_vm_guards(request: Request, cluster: Cluster, vm: VirtualMachine) -> It
     if isinstance(request, NewVm):
         yield from _stated_setting_guards(cluster, vm)
         yield from _disc_guards(vm, (vm,))
+        yield _vlan_guard(vm)
     yield value_is(
         f"The switches of {vm.name}", _of_connected_adapters("$_.SwitchName"), _switch_names(cluster, vm), "-AnyOrder"
     )
@@ -513,6 +514,12 @@ def _start_order_guard(vm: VirtualMachine) -> str:
     return f"Assert-Value 'The boot order' {devices} {each_of(boot_devices(order), '$_.Id')}"
 
 
+def _vlan_guard(vm: VirtualMachine) -> str:
+    vlans = each_of("$vm | Get-VMNetworkAdapter", "$_.VlanSetting.AccessVlanId | Where-Object { $_ }")
+    expected_vlans = [str(adapter.vlan) for adapter in vm.adapters if adapter.vlan]
+    return value_is("The list of VLANs", vlans, expected_vlans, "-AnyOrder")
+
+
 def _of_connected_adapters(value: str) -> str:
     return each_of("$vm | Get-VMNetworkAdapter | Where-Object { $_.SwitchName }", value)
 
@@ -526,9 +533,7 @@ def _adapter_guards(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     yield count_is("network adapters", adapters, len(vm.adapters))
     switches = _of_connected_adapters("$_.SwitchName")
     yield value_is("The list of switches", switches, _switch_names(cluster, vm), "-AnyOrder")
-    vlans = each_of(adapters, "$_.VlanSetting.AccessVlanId | Where-Object { $_ }")
-    expected_vlans = [str(adapter.vlan) for adapter in vm.adapters if adapter.vlan]
-    yield value_is("The list of VLANs", vlans, expected_vlans, "-AnyOrder")
+    yield _vlan_guard(vm)
     unprotected = f"{adapters} | Where-Object {{ -not $_.ClusterMonitored }}"
     yield count_is("unprotected adapters", unprotected, sum(not adapter.protected for adapter in vm.adapters))
     static = f"{adapters} | Where-Object {{ -not $_.DynamicMacAddressEnabled }}"

@@ -44,6 +44,7 @@ def with_real_step(command: Command, *, title: str = "", takes_several: bool = F
         reason=partial(_why_not_offered, command, takes_several=takes_several),
         objections=partial(_objections, request),
         explanation="Shows a fresh forecast and the command. Nothing is sent until you confirm it.",
+        needs_cluster=command.needs_cluster,
         is_real_step=True,
     )
     return replace(command, followed=real, is_real_step=True)

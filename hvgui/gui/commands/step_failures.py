@@ -1,4 +1,4 @@
-"""The failures of real steps that are neither fixed nor dismissed, and whether Start is offered for their VMs."""
+"""The failures of real steps that are neither fixed nor dismissed, and the steps that are offered for their VMs."""
 
 from __future__ import annotations
 
@@ -12,9 +12,25 @@ from hvgui.gui.model.labels.real_steps import step_state
 from hvgui.gui.style.translate import tr
 from hvgui.real_cluster.steps.selected_vms import why_not_start
 from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.unfinished_vms import UnfinishedVm, find_unfinished_vm
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import StartVm
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
+
+
+class StepOffer(NamedTuple):
+    """The steps that make up for a failure. They get a confirmation of their own."""
+
+    verb: str
+    vm_name: str
+    tip: str
+    requests: tuple[Request, ...]
+
+    def ask(self, bridge: Bridge) -> None:
+        """Open the confirmation."""
+        bridge.want_step(self.requests[0], companions=self.requests[1:])
 
 
 class StepFailure(NamedTuple):
@@ -26,6 +42,8 @@ class StepFailure(NamedTuple):
     rating: Rating
     is_vm_stopped: bool = False
     vm_to_start: VirtualMachine | None = None
+    unfinished: UnfinishedVm | None = None
+    offer: StepOffer | None = None
 
     @property
     def text(self) -> str:
@@ -34,6 +52,8 @@ class StepFailure(NamedTuple):
 
     def concerns(self, vm: VirtualMachine) -> bool:
         """Return whether the step was on this VM, or one of those that were to follow it."""
+        if self.unfinished is not None:
+            return self.unfinished.vm.id == vm.id
         goals = (self.step.sent.goal, *self.step.missed_goals)
         return any(vm.guid.lower() in goal.vm_ids for goal in goals)
 
@@ -51,15 +71,31 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
     if step.state is RealStepState.DONE:
         headline = tr("The steps ended early." if step.missed_goals else "A VM didn't come up after the steps.")
     why_failed = "\n".join(step.failure_paragraphs)
+    if not bridge.is_in_past and (unfinished := find_unfinished_vm(step, bridge.cluster)) is not None:
+        explanation = " ".join(filter(None, (unfinished.advice, headline, why_failed)))
+        offer = _offer_to_finish(unfinished, bridge)
+        return StepFailure(step, unfinished.headline, explanation, rating, unfinished=unfinished, offer=offer)
     vm = _find_stopped_vm(step, bridge)
     if vm is None:
         return StepFailure(step, headline, why_failed, rating)
     left = tr("{vm} was left {state}.", vm=vm.name, state=label(vm.state))
     objection = why_not_start(vm, bridge.cluster)
     explanation = " ".join(filter(None, (objection, headline, why_failed)))
-    is_busy = any(other.sent.goal.vm == step.sent.goal.vm for other in bridge.unended_steps())
-    vm_to_start = None if objection or is_busy else vm
-    return StepFailure(step, left, explanation, rating, is_vm_stopped=True, vm_to_start=vm_to_start)
+    failure = StepFailure(step, left, explanation, rating, is_vm_stopped=True)
+    if objection or _has_unended_step(vm, bridge):
+        return failure
+    tip = tr("hvgui has stopped it, and hasn't started it again.")
+    return failure._replace(vm_to_start=vm, offer=StepOffer(tr("Start"), vm.name, tip, (StartVm(vm.id),)))
+
+
+def _offer_to_finish(unfinished: UnfinishedVm, bridge: Bridge) -> StepOffer | None:
+    if not unfinished.missing or _has_unended_step(unfinished.vm, bridge):
+        return None
+    return StepOffer(tr("Finish"), unfinished.vm.name, tr("Gives it what is missing."), unfinished.requests)
+
+
+def _has_unended_step(vm: VirtualMachine, bridge: Bridge) -> bool:
+    return any(step.sent.goal.vm == vm.guid.lower() for step in bridge.unended_steps())
 
 
 def _find_stopped_vm(step: ExecutedStep, bridge: Bridge) -> VirtualMachine | None:

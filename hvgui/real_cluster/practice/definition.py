@@ -12,6 +12,7 @@ from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS, by_the_clock
+from hvgui.exchange.building.sample_editions import with_base_image
 from hvgui.exchange.building.samples import (
     NetworkTable,
     NodeTable,
@@ -34,6 +35,8 @@ _TRUE_SETUP_SECONDS = 3.9
 _TRUE_RESUME_SECONDS = 0.07
 _BACKUP_AGE_SECONDS = 7 * 3600
 _MIGRATIONS_AT_ONCE = 4
+_VM_ON_IMAGE = "TEST04"
+"""A reading only finds an image that a VM builds on."""
 _UNCLUSTERED_VM = "TEST05"
 """Only a VM that isn't clustered has an automatic start action."""
 
@@ -77,7 +80,7 @@ _DEFINITION = SampleDefinition(
 
 def practice_record(second_of_day: float = MORNING_SECONDS) -> ClusterRecord:
     """Return the practice cluster for a simulation that begins at this time of day."""
-    record = build_sample(_DEFINITION, PRACTICE_SEED)
+    record = with_base_image(build_sample(_DEFINITION, PRACTICE_SEED), lambda vm: vm.name == _VM_ON_IMAGE)
     usual = record.profile.timings
     timings = replace(
         usual,

@@ -41,7 +41,9 @@ from hvgui.lab.incidents.simulated_logs.node_logs import SimulatedNodeLogs
 from hvgui.lab.incidents.simulated_logs.writer import WindowsLogWriter
 from hvgui.real_cluster.practice.simulated_jobs import SimulatedJobs
 from hvgui.requests.core.request import Request
+from hvgui.requests.network.adapters import AddAdapter
 from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import ResetVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
@@ -115,10 +117,12 @@ class SimulatedCluster:
             self._jobs.done_at_once(kind, self.world.cluster.vms[request.vm])
         if outcome.task is not None and isinstance(request, CloneVm):
             self._jobs.exporting_nodes[outcome.task] = self.world.cluster.vms[request.vm].owner
-        if outcome.accepted and isinstance(request, CloneVm | ImportVm):
+        if outcome.accepted and isinstance(request, CloneVm | ImportVm | NewVm):
             # Steps find an adapter by its ID, so that mustn't change with its MAC address.
             cluster = self.world.cluster
             cluster.put(_with_adapter_ids(cluster.vms[VmId(cluster.last_vm_id)]))
+        if outcome.accepted and isinstance(request, AddAdapter):
+            self.world.cluster.put(_with_adapter_ids(self.world.cluster.vms[request.vm]))
         if outcome.accepted and isinstance(request, ResetVm):
             self._started_ms[request.vm] = self.now_ms  # It has been off for no time at all, so no change shows that.
         self._note_changes()

@@ -70,6 +70,9 @@ _OPERATION_OF_CMDLET = {
     "ExportVM": FailedOperation.EXPORT,
     "CheckpointVM": FailedOperation.CHECKPOINT,
     "SetVMMemory": FailedOperation.SET_MEMORY,
+    "NewVhd": FailedOperation.ADD_DISK,
+    "AddVMDvdDrive": FailedOperation.INSERT_ISO,
+    "SetVMDvdDrive": FailedOperation.INSERT_ISO,
 }
 """The commands that steps of another kind send too, as an import starts its VM."""
 _WITHOUT_PROBLEMS = {
@@ -112,7 +115,7 @@ class FailureExplanation:
         path = path_kind_in(f"{error} {logged.words}")
         if path is PathKind.NONE and logged.path is not None:
             path = logged.path
-        if path is PathKind.NONE and sent.goal.kind is RealStepKind.ADD_DISK:
+        if path is PathKind.NONE and sent.goal.kind in (RealStepKind.ADD_DISK, RealStepKind.NEW_VM):
             path = path_kind_in(" ".join(sent.goal.paths))
         return replace(logged, codes=tuple(codes), events=(*message_ids, *logged.events), path=path)
 

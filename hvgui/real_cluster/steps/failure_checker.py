@@ -97,7 +97,9 @@ class FailureChecker:
         later_steps = takewhile(lambda other: other.sent is not step.sent, reversed(self._journal.steps))
         if any(kind.waits_for(goal, goal.name, later.sent.goal) for later in later_steps):
             return True
-        return kind.evidence(goal, update.reading, update.configuration) is StepEvidence.REACHED
+        evidence = kind.evidence(goal, update.reading, update.configuration)
+        is_half_made = goal.new_vm is not None and evidence is StepEvidence.PARTLY_REACHED
+        return is_half_made or evidence is StepEvidence.REACHED
 
 
 def _find_last_cause_ms(step: ExecutedStep, update: Update) -> int:

@@ -61,7 +61,7 @@ def _has_misleading_result(step: ExecutedStep) -> bool:
 
 def _is_shown(goal: StepGoal, update: Update) -> bool:
     # A VM with the name of an import may be somebody else's, or half finished.
-    if not goal.vm:
+    if not goal.vm and goal.new_vm is None:
         return False
     return kind_of(goal).evidence(goal, update.reading, update.configuration) is StepEvidence.REACHED
 

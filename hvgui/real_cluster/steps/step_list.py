@@ -194,7 +194,8 @@ class ExecutedStep(msgspec.Struct, frozen=True):
     def _describe_leftovers(self, end: StepEnd) -> str:
         if end.shows_result:
             return "A poll shows the change all the same, so check whether it's complete."
-        return kind_of(self.sent.goal).leftovers if end.cause in _MAY_BE_HALF_DONE else ""
+        goal = self.sent.goal
+        return kind_of(goal).describe_leftovers(goal) if end.cause in _MAY_BE_HALF_DONE else ""
 
     def _sentences_on_break(self) -> Iterator[str]:
         if self.sequence_break is None or self.sent.place is None:

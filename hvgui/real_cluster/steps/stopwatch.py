@@ -14,7 +14,7 @@ from hvgui.exchange.runbook.timed_commands import timed_jobs_in
 from hvgui.real_cluster.following.last_known_values import is_up
 
 CLOCKS_DIFFER_MS = 5_000
-WRITING_STEPS = (RealStepKind.ADD_DISK, RealStepKind.IMPORT, RealStepKind.COPY)
+WRITING_STEPS = (RealStepKind.ADD_DISK, RealStepKind.IMPORT, RealStepKind.COPY, RealStepKind.NEW_VM)
 
 
 class StepStopwatch:

@@ -83,6 +83,10 @@ _SETTINGS: dict[FactSubject, tuple[Callable[[Cluster, VirtualMachine], _Values],
         lambda _, vm: {adapter.real_id: str(adapter.vlan) for adapter in vm.adapters if adapter.real_id},
         (Topic.VM_ADAPTERS,),
     ),
+    FactSubject.ADAPTER_COUNT: (
+        lambda cluster, vm: _counts(f"{adapter.vlan} {switch_name(cluster, adapter)}" for adapter in vm.adapters),
+        (Topic.VM_ADAPTERS,),
+    ),
     FactSubject.CHECKPOINT: (
         lambda _, vm: _counts(checkpoint.guid for checkpoint in shown(vm.snapshots) if checkpoint.guid),
         (Topic.CHECKPOINTS,),

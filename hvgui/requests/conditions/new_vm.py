@@ -63,7 +63,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
             "The node has the virtual switch",
             Handling.REFUSES,
             "Select another network or node.",
-            codes=("no-switch", "no-network", "switch-stays-inside", "switch-not-read"),
+            codes=("no-switch", "no-network", "vlan", "switch-stays-inside", "switch-not-read"),
             applies=_has_network,
             on_host="The host has the virtual switch",
         ),

@@ -238,14 +238,6 @@ def get_vm(cluster: Cluster, vm: VmId) -> str:
     return f"Get-VM {host} | {where_name_is(machine.name)}"
 
 
-def get_new_vm(cluster: Cluster, node: NodeId, name: str) -> str:
-    """Return the command that gets a VM that earlier commands created. Its ID isn't known in advance."""
-    host = on_host(cluster, node)
-    if _PATTERN.search(name):
-        return f"Get-VM {host} | {where_name_is(name)}"
-    return f"Get-VM -Name {quoted(name)} {host}"
-
-
 def on_vm(cluster: Cluster, vm: VmId, command: str, by_hand: str) -> str:
     """Return a command of the Hyper-V module on one VM. Platforms without this module get the manual step `by_hand`.
 

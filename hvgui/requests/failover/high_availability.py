@@ -13,11 +13,12 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.requests.bases import FreeVmRequest
-from hvgui.requests.checks.host_needs import binding_device, binding_files
+from hvgui.requests.checks.host_needs import binding_device, binding_files, need_problems
 from hvgui.requests.checks.new_vm_checks import taken_roles
+from hvgui.requests.checks.start_checks import switch_problems
 from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.powershell import get_vm, is_2012, quoted, steps
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import node_name, vm_name
 
 
@@ -25,7 +26,14 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
     """Give a VM whose disks are on shared storage a role in the cluster. It keeps running."""
 
     needs_cluster = True
-    facts: ClassVar[Facts] = {Topic.VM_DISKS: (), Topic.VM_FOLDERS: (), Topic.DVD_DRIVES: (), Topic.VM_DEVICES: ()}
+    facts: ClassVar[Facts] = {
+        Topic.VM_DISKS: (),
+        Topic.VM_FOLDERS: (),
+        Topic.DVD_DRIVES: (),
+        Topic.VM_DEVICES: (),
+        Topic.VM_ADAPTERS: (),
+        Topic.SWITCHES: (),
+    }
     title_text = "Make {vm} highly available"
 
     leaves_files: ClassVar[bool] = True
@@ -55,6 +63,8 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
         elif device := binding_device(cluster, replace(vm, highly_available=True)):
             text = f"{vm.name} can't migrate or fail over while it has {device.name} of {owner.name}."
             yield warning("bound-device", text, "Remove the device.")
+        else:
+            yield from _host_warnings(cluster, replace(vm, highly_available=True))
 
     def statements(self, cluster: Cluster) -> str:
         """Return the command that adds the role. It names the VM by its ID where possible, because names can repeat."""
@@ -62,3 +72,13 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
         if not is_2012(cluster):
             return f"Add-ClusterVirtualMachineRole -VMName {name}"
         return steps(f"$vm = {get_vm(cluster, self.vm)}", f"Add-ClusterVirtualMachineRole -VMId $vm.Id -Name {name}")
+
+
+def _host_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn if no other node has what the VM needs, so that its role could go nowhere."""
+    others = [node.id for node in cluster.member_nodes if node.id != vm.owner]
+    obstacles = [blockers((*switch_problems(cluster, vm, node), *need_problems(cluster, vm, node))) for node in others]
+    if obstacles and all(obstacles):
+        first = obstacles[0][0]
+        text = f"{vm.name} can't migrate or fail over, because no other node can run it. {first.message}"
+        yield warning("no-other-host", text, first.remedy.replace(", or select another node", ""))

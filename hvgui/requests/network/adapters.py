@@ -203,10 +203,17 @@ class AddAdapter(FreeVmRequest, frozen=True, tag="add-adapter"):
 
     def statements(self, cluster: Cluster) -> str:
         add = f"Add-VMNetworkAdapter -Name {quoted(self.name)}"
-        if self.switch:
+        if self.switch and not self.vlan:
             add += f" -SwitchName {quoted(self.switch)}"
         if self.legacy:
             add += " -IsLegacy $true"
+        if self.vlan and self.switch and is_2012(cluster):
+            # Connected first, the guest would be in the untagged network for a moment.
+            return steps(
+                f"$adapter = {get_vm(cluster, self.vm)} | {add} -Passthru",
+                f"$adapter | {vlan_in_powershell(self.vlan)}",
+                f"$adapter | Connect-VMNetworkAdapter -SwitchName {quoted(self.switch)}",
+            )
         if self.vlan:
             add += f" -Passthru | {vlan_in_powershell(self.vlan)}"
         kind = "a legacy network adapter" if self.legacy else "a network adapter"

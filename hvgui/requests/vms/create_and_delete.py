@@ -20,6 +20,7 @@ from hvgui.cluster.records.vm_settings import (
     LocalFile,
     MemorySettings,
     NetworkAdapter,
+    StartDevice,
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile, in_terms_of
@@ -30,7 +31,7 @@ from hvgui.cluster.rules.effects import (
     starting_new,
     writing_disks,
 )
-from hvgui.cluster.rules.legacy_engine_rules import new_linux_lacks_drivers
+from hvgui.cluster.rules.legacy_engine_rules import new_linux_lacks_drivers, new_vm_boots_from_disk
 from hvgui.cluster.rules.network.switches import connected, joined_to_switch, switch_name
 from hvgui.cluster.rules.storage.base_images import images_of
 from hvgui.cluster.rules.storage.file_users import disk_files
@@ -76,7 +77,6 @@ from hvgui.requests.core.needs import FREE_MEMORY, VM_STATE, Needs, gap_of_vm, u
 from hvgui.requests.core.powershell import (
     REMOVE_FILE,
     comment,
-    get_new_vm,
     get_vm,
     in_hyper_v_manager,
     indented,
@@ -94,6 +94,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
 from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.network.adapters import vlan_in_powershell, vlan_problems
 from hvgui.requests.storage.add_disk_commands import LINUX_BLOCK_BYTES
 from hvgui.requests.vms.new_vm_settings import guest_size_warnings, setting_commands, tpm_warnings
 from hvgui.requests.vms.settings import (
@@ -107,6 +108,8 @@ from hvgui.requests.vms.settings import (
 MIN_MEMORY_BYTES = 8 * MIB
 """The minimum memory that Hyper-V allows for a VM."""
 _USUAL_MINIMUM_BYTES = 512 * MIB
+CREATED_VM = "$created"
+"""The variable that has the result of New-VM."""
 
 
 class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
@@ -147,6 +150,9 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
     """The path or file name of a base image. The VM gets a differencing disk on it, which has the image's size."""
     existing_disk: str = ""
     """The path or file name of a detached disk, which the VM takes as it is, and where it is."""
+    vlan: int = 0
+    """0: untagged."""
+    processor_compatibility: bool = False
 
     def title(self, cluster: Cluster) -> str:
         del cluster
@@ -280,6 +286,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             yield Problem(
                 "no-network", f"Network {self.network} wasn't found in this cluster.", "Select another network."
             )
+        yield from vlan_problems(self.vlan)
         yield from entered_folder_problems(cluster, self.place, self.folder)
         if self.iso:
             yield from image_problems(cluster, self.iso)
@@ -338,7 +345,8 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
                 create += f" -Path {quoted(_root_of(clustered_folder(cluster, self.name)))}"
         if switch := switch_name(cluster, _adapter(cluster, self)):
             create += f" -SwitchName {quoted(switch)}"
-        return with_folders_asked(cluster, steps(*commands, f"{create} {host}", *self._setup_commands(cluster)))
+        commands.append(f"{CREATED_VM} = {create} {host}")
+        return with_folders_asked(cluster, steps(*commands, *self._setup_commands(cluster)))
 
     def _disk_parameters(self, disk: VirtualDisk) -> str:
         """Return the parameters of New-VHD for the type and the size of its disk."""
@@ -358,9 +366,11 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         return _root_of(disk.path)
 
     def _setup_commands(self, cluster: Cluster) -> Iterator[str]:
-        """Yield the commands that follow New-VM."""
-        vm = get_new_vm(cluster, self.node, self.name)
+        """Yield the commands that follow New-VM. They go by its ID, because another VM may get the same name."""
+        vm = f"Get-VM -Id {CREATED_VM}.Id {on_host(cluster, self.node)}"
         machine = new_machine(cluster, self)
+        if self.vlan:
+            yield f"{vm} | Get-VMNetworkAdapter | {vlan_in_powershell(self.vlan)}"
         if firmware := self._secure_boot(cluster):
             yield setting(f"{vm} | Set-VMFirmware", firmware)
         if self.iso:
@@ -368,7 +378,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             yield f"{vm} | {drive} -Path {quoted(self.iso)}"
         yield from setting_commands(cluster, machine, vm)
         if self.gets_role(cluster):
-            yield f"Add-ClusterVirtualMachineRole -VMName {quoted(self.name)}"
+            yield f"Add-ClusterVirtualMachineRole -VMId {CREATED_VM}.Id -Name {quoted(self.name)}"
         if self.then_start:
             yield f"{vm} | Start-VM"
 
@@ -399,8 +409,12 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             yield "Turn off Secure Boot."
         if self.vcpus != 1:
             yield f"Give it {self.vcpus} virtual processors."
+        if self.processor_compatibility:
+            yield "Turn on processor compatibility."
         if switch := switch_name(cluster, _adapter(cluster, self)):
             yield f"Connect it to {switch}."
+        if self.vlan:
+            yield f"Set its VLAN to {self.vlan}."
         if self.iso:
             yield f"Insert {self.iso} in its DVD drive."
         if self.gets_role(cluster):
@@ -473,6 +487,7 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
         guest=_new_guest(cluster, wish.system),
         highly_available=wish.gets_role(cluster),
         generation=wish.generation,
+        processor_compatibility=wish.processor_compatibility,
         automatic_checkpoints=False if cluster.profile.has_automatic_checkpoints else None,
     )
     machine = note_made_in_lab(cluster, machine)
@@ -480,6 +495,8 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
         machine = _with_workload(machine, WORKLOADS[wish.workload], wish)
     if wish.iso:
         machine = replace(machine, dvd=DvdImage(wish.iso, home_of(cluster, machine, wish.iso)))
+    if wish.iso and wish.generation == 2 and not new_vm_boots_from_disk(cluster):  # Generation 1 does so anyway.
+        machine = replace(machine, start_order=(StartDevice.DVD, StartDevice.HARD_DISK, StartDevice.NETWORK))
     if not wish.size_bytes:
         return machine
     return _with_disk(cluster, machine, wish)
@@ -507,7 +524,7 @@ def _with_workload(machine: VirtualMachine, workload: Workload, request: NewVm) 
 
 
 def _adapter(cluster: Cluster, request: NewVm) -> NetworkAdapter:
-    adapter = NetworkAdapter("Network Adapter", "", request.network)
+    adapter = NetworkAdapter("Network Adapter", "", request.network, vlan=request.vlan)
     if request.switch:
         return connected(cluster, adapter, request.switch)
     if request.network not in cluster.networks:

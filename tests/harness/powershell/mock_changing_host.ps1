@@ -234,6 +234,19 @@ filter Connect-VMNetworkAdapter($SwitchName) { Edit-VM Connect-VMNetworkAdapter 
 filter Set-VMNetworkAdapterVlan([switch] $Access, [switch] $Untagged, [int] $VlanId) {
     Edit-VM Set-VMNetworkAdapterVlan $_ { $one.NetworkAdapters[0].VlanId = $VlanId }
 }
+filter Add-VMNetworkAdapter($Name) {
+    Edit-VM Add-VMNetworkAdapter $_ {
+        $added = Copy-Value $one.NetworkAdapters[0]
+        Set-Value $added @{ Id = "Microsoft:$($one.Id)\$(New-Guid)"; Name = $Name; SwitchName = ''; VlanId = 0 }
+        $one.NetworkAdapters += $added
+    }
+}
+filter Set-VMFirmware($BootOrder) { Edit-VM Set-VMFirmware $_ { Set-Value $one @{ BootIds = @($BootOrder.Id) } } }
+filter Get-VMFirmware { @{ BootOrder = @((Get-Fresh $_).BootIds | ForEach-Object { @{ Device = @{ Id = $_ } } }) } }
+filter Enable-VMIntegrationService {
+    $id = $_.Id
+    Edit-VM Enable-VMIntegrationService $_ { $one.IntegrationServices | Where-Object { $_.Id -eq $id } | ForEach-Object { $_.Enabled = $true } }
+}
 function New-VHD($Path, [long] $SizeBytes, $ComputerName, [switch] $Dynamic) {
     Connect-HyperV $ComputerName New-VHD
     Edit-Host New-VHD $Path { $state.files += New-DiskFile $Path $SizeBytes }
@@ -252,9 +265,9 @@ filter Set-VMDvdDrive($VMName, $VMDvdDrive, $ComputerName, $ControllerNumber, $C
     $given = if ($VMName) { Get-VM | Where-Object { $_.Name -like $VMName } } else { $_, $VMDvdDrive }
     Edit-VM Set-VMDvdDrive $given { if ($Path -or -not (Test-Condition keeps-disc)) { $one.DvdDrives[0].Path = $Path } }
 }
-filter Add-VMDvdDrive {
+filter Add-VMDvdDrive($Path) {
     Edit-VM Add-VMDvdDrive $_ {
-        $one.DvdDrives = @(@{ Path = $null; ControllerType = 'SCSI'; ControllerNumber = 0; ControllerLocation = @($one.HardDrives).Count })
+        $one.DvdDrives = @(@{ Id = "$(New-Guid)"; Path = $Path; ControllerType = 'SCSI'; ControllerNumber = 0; ControllerLocation = @($one.HardDrives).Count })
     }
 }
 filter Set-VMProcessor($Count, $RelativeWeight, $Reserve, $Maximum, $CompatibilityForMigrationEnabled) {
@@ -272,8 +285,12 @@ filter Set-VMMemory($DynamicMemoryEnabled, $StartupBytes, $MinimumBytes, $Maximu
         $one.DynamicMemoryEnabled = [bool] $one.DynamicMemoryEnabled
     }
 }
-filter Set-VM($VM, [switch] $StaticMemory, $ProcessorCount, $AutomaticStartAction, $AutomaticStartDelay, $AutomaticStopAction, $CheckpointType, $AutomaticCheckpointsEnabled) {
+filter Set-VM($VM, [switch] $StaticMemory, $ProcessorCount, $AutomaticStartAction, $AutomaticStartDelay, $AutomaticStopAction, $CheckpointType, $AutomaticCheckpointsEnabled,
+    $AutomaticCriticalErrorAction, $AutomaticCriticalErrorActionTimeout) {
     Edit-VM Set-VM ($_, $VM) {
+        if ($AutomaticCriticalErrorAction) {
+            Set-Value $one @{ AutomaticCriticalErrorAction = $AutomaticCriticalErrorAction; AutomaticCriticalErrorActionTimeout = $AutomaticCriticalErrorActionTimeout }
+        }
         if ($null -ne $AutomaticCheckpointsEnabled) { $one.AutomaticCheckpointsEnabled = $AutomaticCheckpointsEnabled }
         if ($null -ne $AutomaticStartDelay) { Set-Value $one @{ AutomaticStartDelay = $AutomaticStartDelay } }
         if ($CheckpointType) { Set-Value $one @{ CheckpointType = $CheckpointType } }
@@ -298,16 +315,21 @@ function Set-Home($VM, [string] $Folder) {
     Set-Value $VM @{ Id = "$(New-Guid)"; ConfigurationLocation = $Folder; SnapshotFileLocation = $Folder; SmartPagingFilePath = $Folder }
 }
 
-function New-VM($Name, $Path, $Generation, [long] $MemoryStartupBytes, $NewVHDPath, [long] $NewVHDSizeBytes) {
+function New-VM($Name, $Path, $Generation, [long] $MemoryStartupBytes, $NewVHDPath, [long] $NewVHDSizeBytes, $VHDPath, $ComputerName) {
+    if ($VHDPath) { $NewVHDPath, $NewVHDSizeBytes = $VHDPath, (Get-VHD $VHDPath $ComputerName).Size }
     # Its other settings are those of the host's VM that is off.
     $new = @((Read-HostInventory).vms | Where-Object { $_.State -eq 'Off' })[0]
     Set-Home $new "$Path\$Name"
     Set-Value $new @{ Name = $Name; Generation = $Generation; MemoryStartup = $MemoryStartupBytes; Heartbeat = $null }
     Set-Value $new @{ DvdDrives = @(); AutomaticCheckpointsEnabled = (Get-OwnEntry).OperatingSystem.InstallationType -eq 'Client' }
+    $services = '9F8233AC-BE49-4C79-8EE3-E7E1985B2077',
+        '2497F4DE-E9FA-4204-80E4-4B75C46419C0', '2A34B1C2-FD73-4043-8A5B-DD2159BC743F',
+        '84EAAE65-2F2E-45F5-9BB5-0E857DC8EB47', '5CED1297-4598-4915-A5FC-AD21BB4D02A4'
+    Set-Value $new @{ IntegrationServices = @($services | ForEach-Object { @{ Id = "Microsoft:$($new.Id)\$_"; VMId = $new.Id; Enabled = $true } }) }
     if (Test-Condition no-automatic-checkpoints) { $new.PSObject.Properties.Remove('AutomaticCheckpointsEnabled') }
     Set-Value $new.NetworkAdapters[0] @{ Id = "Microsoft:$($new.Id)\$(New-Guid)"; SwitchName = ''; Connected = $false; MacAddress = '000000000000' }
-    Set-Value $new.HardDrives[0] @{ Path = $NewVHDPath; Size = $NewVHDSizeBytes; FileSize = 4MB }
-    Edit-Host New-VM $Name { $state.vms += $new; $state.files += New-DiskFile $NewVHDPath $NewVHDSizeBytes }
+    Set-Value $new.HardDrives[0] @{ Id = "$(New-Guid)"; Path = $NewVHDPath; Size = $NewVHDSizeBytes; FileSize = 4MB }
+    Edit-Host New-VM $Name { $state.vms += $new; if (-not $VHDPath) { $state.files += New-DiskFile $NewVHDPath $NewVHDSizeBytes } }
     $new
 }
 

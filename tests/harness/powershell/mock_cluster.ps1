@@ -872,6 +872,7 @@ $Commands = @{
         if ($b.VHDPath) { $made.drives[0].file = $b.VHDPath } else { $made.drives = @() }
         if ($b.SwitchName) { $made.adapters[0].SwitchName = Get-SwitchOn $made.ComputerName $b.SwitchName }
         $Real.vms += $made
+        New-VmView $made
     }
     'Remove-VM' = {
         if ($Real.planned -contains $vm) { $Real.planned = @($Real.planned.Where({ $_ -ne $vm })); return }

@@ -15,7 +15,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.core.request import Request
-from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.failover.high_availability import MakeHighlyAvailable
+from hvgui.requests.network.adapters import AddAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
@@ -91,6 +92,15 @@ CASES = {
     ),
     Kind.ADAPTER: RowCase(
         lambda vm: SetAdapter(vm.id, vlan=30), "Set-VMNetworkAdapterVlan", lambda vm, _: vm.adapters[0].vlan == 30
+    ),
+    Kind.ADD_ADAPTER: RowCase(
+        lambda vm: AddAdapter(vm.id, vlan=30),
+        "Add-VMNetworkAdapter",
+        lambda vm, old: [adapter.vlan for adapter in vm.adapters[len(old.adapters) :]] == [30],
+        (_off,),
+    ),
+    Kind.CONFIGURE_ROLE: RowCase(
+        lambda vm: MakeHighlyAvailable(vm.id), "Add-ClusterVirtualMachineRole", lambda vm, _: vm.highly_available
     ),
     Kind.START_ACTION: RowCase(
         lambda vm: SetAutomaticActions(vm.id, StartAction.ALWAYS, 30, vm.automatic.stop),

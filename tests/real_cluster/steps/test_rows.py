@@ -41,6 +41,11 @@ GUID = TWINS.vms[1].guid
 UNCLUSTERED = replace(
     TWINS, vms=tuple(replace(vm, highly_available=False) if vm.guid == GUID else vm for vm in TWINS.vms)
 )
+WITHOUT_ROLE = {
+    Kind.START_ACTION: UNCLUSTERED,
+    # The first VM's role has the name that they all have.
+    Kind.CONFIGURE_ROLE: replace(UNCLUSTERED, vms=(replace(UNCLUSTERED.vms[0], role="First"), *UNCLUSTERED.vms[1:])),
+}
 FINISHED, DENIED = ScriptResult(ScriptEnd.FINISHED), ScriptResult(ScriptEnd.ERROR, "Access is denied.")
 
 
@@ -67,7 +72,7 @@ class Windows:
 class Trial:
     def __init__(self, path, kind, record=None, guid=GUID, *, may_lose=True, case=None):
         self.path, self.case, self.guid = path, case or CASES[kind], guid
-        self.simulated = SimulatedCluster(record or (UNCLUSTERED if kind is Kind.START_ACTION else TWINS))
+        self.simulated = SimulatedCluster(record or WITHOUT_ROLE.get(kind, TWINS))
         make_ready(self.case, self.simulated, guid)
         self.old_vm, self.windows = self.vm, Windows(self.simulated)
         self.connect(may_lose=may_lose)

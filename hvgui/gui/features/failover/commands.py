@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 from hvgui.gui.commands.command import NODE, NODE_MENU, VM, VM_MENU, Command
+from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover.quorum import ForceQuorum
 from hvgui.requests.failover.resiliency import ClearQuarantine
 
 VM_COMMANDS = (
-    Command(
-        "vm.configure-role",
-        "Configure role",
-        VM_MENU,
-        VM,
-        "heartbeat",
-        request=lambda _, ref: MakeHighlyAvailable(vm=ref.vm),
-        asks=True,
-        explanation="Gives the VM a role in the cluster, so that it can migrate and fail over.",
-        needs_cluster=True,
+    with_real_step(
+        Command(
+            "vm.configure-role",
+            "Configure role",
+            VM_MENU,
+            VM,
+            "heartbeat",
+            request=lambda _, ref: MakeHighlyAvailable(vm=ref.vm),
+            asks=True,
+            explanation="Gives the VM a role in the cluster, so that it can migrate and fail over.",
+            needs_cluster=True,
+        )
     ),
 )
 

@@ -14,7 +14,6 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, SentenceLabel, WrappedLabel, hbox, link_button, show_first, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
-from hvgui.requests.vms.lifecycle import StartVm
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -41,7 +40,6 @@ class FailureRow(QFrame):
         self.expand_button = link_button("", "expand failure", self._toggle_explanation)
         self._more = Label("", self, role="strong")
         self.start_button = link_button("", "start left vm", self._start)
-        self.start_button.setToolTip(tr("hvgui has stopped it, and hasn't started it again."))
         self.dismiss_button = link_button(tr("Dismiss"), "dismiss failure", self._dismiss)
         self.dismiss_button.setToolTip(tr("Removes this reminder. The step stays in Steps carried out."))
         keep_space(self.expand_button, self.start_button, self.dismiss_button)
@@ -64,10 +62,11 @@ class FailureRow(QFrame):
         self._more.setText(tr("and {count} more", count=more_count))
         self._more.setVisible(more_count > 0)
         self.dismiss_button.setAccessibleDescription(failure.headline)
-        vm = failure.vm_to_start
-        self.start_button.setVisible(vm is not None)
-        if vm is not None:
-            self.start_button.setText(tr("Start {vm}...", vm=escape_mnemonic(vm.name[:_NAME_CHARACTERS])))
+        offer = failure.offer
+        self.start_button.setVisible(offer is not None)
+        if offer is not None:
+            self.start_button.setText(f"{offer.verb} {escape_mnemonic(offer.vm_name[:_NAME_CHARACTERS])}...")
+            self.start_button.setToolTip(offer.tip)
 
     def _show_texts(self, failure: StepFailure) -> None:
         self.sentences.show_message(failure.headline if self._is_expanded else failure.text)
@@ -81,8 +80,8 @@ class FailureRow(QFrame):
             self._show_texts(self._failure)
 
     def _start(self) -> None:
-        if self._failure is not None and self._failure.vm_to_start is not None:
-            self._bridge.want_step(StartVm(self._failure.vm_to_start.id))
+        if self._failure is not None and self._failure.offer is not None:
+            self._failure.offer.ask(self._bridge)
 
     def _dismiss(self) -> None:
         if self._failure is not None:

@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QTreeWidgetItem
 
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.csv_files import write_csv
-from hvgui.gui.commands.step_failures import list_step_failures
+from hvgui.gui.commands.step_failures import StepOffer, list_step_failures
 from hvgui.gui.model.labels.real_steps import step_brief, step_state
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
@@ -26,7 +25,6 @@ from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.step_list import ExecutedStep, step_rows, steps_of_recording
-from hvgui.requests.vms.lifecycle import StartVm
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -110,15 +108,18 @@ class StepsWindow(FormDialog):
         reason = "" if step is not None and step.is_open else tr("Select a step that hasn't been settled.")
         tip = tr("Records the step as unknown, so that its VM or node takes other steps again. It cancels nothing.")
         enable_unless(self.stop_button, reason, tip)
-        self.start_button.setVisible(self._vm_to_start() is not None)
+        offer = self._offer()
+        self.start_button.setVisible(offer is not None)
+        if offer is not None:
+            self.start_button.setText(tr("{verb} &the VM...", verb=offer.verb))
 
-    def _vm_to_start(self) -> VirtualMachine | None:
+    def _offer(self) -> StepOffer | None:
         failures = list_step_failures(self._bridge)
-        return next((failure.vm_to_start for failure in failures if failure.step is self._selected()), None)
+        return next((failure.offer for failure in failures if failure.step is self._selected()), None)
 
     def _start_vm(self) -> None:
-        if (vm := self._vm_to_start()) is not None:
-            self._bridge.want_step(StartVm(vm.id))
+        if (offer := self._offer()) is not None:
+            offer.ask(self._bridge)
 
     def _stop_waiting(self) -> None:
         step = self._selected()

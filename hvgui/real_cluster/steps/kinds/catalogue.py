@@ -7,6 +7,7 @@ from typing import Any
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.recording.step_records import StepGoal
 from hvgui.real_cluster.steps.kinds.copying import CopyStep
+from hvgui.real_cluster.steps.kinds.creating import NewVmStep
 from hvgui.real_cluster.steps.kinds.drain_and_resume import DrainStep, ResumeStep
 from hvgui.real_cluster.steps.kinds.importing import ImportStep
 from hvgui.real_cluster.steps.kinds.kind import KindOfStep
@@ -23,6 +24,7 @@ _KINDS: tuple[KindOfStep[Any], ...] = (
     ResumeStep(),
     ImportStep(),
     CopyStep(),
+    NewVmStep(),
     *map(VmStep, ROWS),
 )
 _REQUEST_TYPES = frozenset(kind.request_type for kind in _KINDS)

@@ -1,8 +1,8 @@
-"""The real step that imports an export with a new ID, and what it shares with the copy of a VM."""
+"""The real step that imports an export with a new ID, and what it shares with the other steps that bring a VM."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 
@@ -55,7 +55,7 @@ class KindOfNewVmStep(KindOfStep[R]):
         return is_starting or bool(seen.jobs_on_node(TaskKind.IMPORT))
 
     def result_in(self, seen: GoalInReading) -> StepEvidence:
-        vm = next((vm for vm in seen.configuration.vms if _is_imported(seen.goal, vm)), None)
+        vm = find_new_vm(seen.goal, seen.configuration.vms)
         if seen.lacks(self.settings_topics, vm):
             return StepEvidence.NO_ANSWER
         if vm is None:
@@ -116,9 +116,9 @@ def imported_settings(cluster: Cluster, vm: VirtualMachine, *, is_started: bool)
     return msgspec.json.encode((switches, static_macs, vm.highly_available and role, is_started)).decode()
 
 
-def _is_imported(goal: StepGoal, vm: VirtualMachine) -> bool:
-    """Return whether this is the imported VM. Its ID isn't known in advance, and its name alone could be another's."""
-    return vm.name == goal.name.strip() and has_disks_in_folders(vm, goal.paths)
+def find_new_vm(goal: StepGoal, vms: Iterable[VirtualMachine]) -> VirtualMachine | None:
+    """Return the VM that a step has brought. Its ID isn't known in advance, and its name alone could be another's."""
+    return next((vm for vm in vms if vm.name == goal.name.strip() and has_disks_in_folders(vm, goal.paths)), None)
 
 
 def has_disks_in_folders(vm: VirtualMachine, folders: tuple[str, ...]) -> bool:

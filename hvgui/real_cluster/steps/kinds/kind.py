@@ -61,7 +61,6 @@ class KindOfStep(abc.ABC, Generic[R]):
     """The only changing cmdlets that it may send, with spaces between. This guards against changes to runbooks."""
     usual_way_back: str
     leftovers: str = ""
-    """What may remain if it fails."""
     reminder: str = ""
     """What is left to do, or to wait for, when the step is done."""
     canceled_text: str = "It was canceled."
@@ -206,9 +205,17 @@ class KindOfStep(abc.ABC, Generic[R]):
         """Return a sentence on the work of Hyper-V that the step waits for, or an empty text if it's brief."""
         return ""
 
+    def describe_leftovers(self, goal: StepGoal) -> str:
+        """Return what may remain if it fails."""
+        return self.leftovers
+
     def is_spoiled_by_failure(self, goal: StepGoal) -> bool:
         """Return whether a failure or a failover of its VM can look like its result."""
         return not self.shows_in_settings(goal)
+
+    def is_proven_by_reading(self, goal: StepGoal) -> bool:
+        """Return whether a reading that shows the goal proves the step, even if its script has said nothing."""
+        return True
 
     def keeps_error(self, sent: SentStep) -> bool:
         """Return whether no reading overrules its script's error, not even after a lost connection."""

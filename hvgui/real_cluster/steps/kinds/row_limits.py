@@ -16,7 +16,7 @@ from hvgui.real_cluster.steps.kinds.kind import AS_RUNBOOK, only_as_runbook
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.revert_warnings import backup_base_warnings
 from hvgui.requests.core.problems import Problem
-from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.network.adapters import AddAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.settings import SetAutomaticActions
@@ -130,6 +130,12 @@ def adapter_limits(request: SetAdapter, _cluster: Cluster, vm: VirtualMachine) -
             f"hvgui doesn't change {adapter.name} on a real cluster, because {vm.name} has a trunk or a private VLAN."
         )
         yield Problem("runbook-only", text, AS_RUNBOOK)
+
+
+def new_adapter_limits(request: AddAdapter, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Allow a VLAN only where readings show it."""
+    if request.vlan and vm.adapters and not vm.reported.are_vlans_read:
+        yield _unread(f"the VLANs of {vm.name}")
 
 
 def start_action_limits(request: SetAutomaticActions, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

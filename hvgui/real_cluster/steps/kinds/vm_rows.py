@@ -8,7 +8,8 @@ from hvgui.exchange.runbook import drift_guards
 from hvgui.real_cluster.steps.kinds import row_limits, row_texts
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
 from hvgui.real_cluster.steps.kinds.vm_step import StepRow
-from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.failover.high_availability import MakeHighlyAvailable
+from hvgui.requests.network.adapters import AddAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
@@ -137,6 +138,26 @@ ROWS = (
         guards=drift_guards.has_same_adapter,
         refreshes_role=True,
         leftovers="The adapter may be left disconnected.",
+    ),
+    StepRow(
+        RealStepKind.ADD_ADAPTER,
+        AddAdapter,
+        verb="Add adapter",
+        commands="Add-VMNetworkAdapter Set-VMNetworkAdapterVlan Connect-VMNetworkAdapter",
+        way_back="hvgui doesn't remove adapters, but you can disconnect it.",
+        settings=(FactSubject.ADAPTER_COUNT,),
+        limits=row_limits.new_adapter_limits,
+        guards=drift_guards.has_same_adapter_count,
+        refreshes_role=True,
+        leftovers="The adapter may be there, but disconnected.",
+    ),
+    StepRow(
+        RealStepKind.CONFIGURE_ROLE,
+        MakeHighlyAvailable,
+        verb="Configure role",
+        commands="Add-ClusterVirtualMachineRole",
+        way_back="hvgui doesn't remove roles. Do that in Failover Cluster Manager, which leaves the VM as it is.",
+        settings=(FactSubject.ROLE_NAME,),
     ),
     StepRow(
         RealStepKind.START_ACTION,

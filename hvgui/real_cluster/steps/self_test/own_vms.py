@@ -107,7 +107,7 @@ class _Answer(msgspec.Struct, frozen=True):
 
 
 class OwnVms:
-    """A folder that doesn't exist yet, the VM that the test puts into it, and that VM's three copies."""
+    """A folder that doesn't exist yet, the VM that the test puts into it, that VM's three copies, and a new VM."""
 
     def __init__(self, parent: str) -> None:
         self.name = f"hvgui-check-{secrets.token_hex(8)}"
@@ -115,6 +115,7 @@ class OwnVms:
         self.import_name = f"{self.name}-import"
         self.copy_name = f"{self.name}-copy"
         self.live_copy_name = f"{self.name}-live"
+        self.new_name = f"{self.name}-new"
         self.folder = str(PureWindowsPath(parent, self.name))
         self.export_folder = f"{self.folder}\\export\\{self.name}"
         self.disc = f"{self.folder}\\empty.iso"
@@ -128,11 +129,13 @@ class OwnVms:
         return ".." not in given.parts and given.is_relative_to(self.folder)
 
     def covers(self, goal: StepGoal) -> bool:
-        """Return whether a step only changes the test's VM, or makes one of its copies, and stays in its folder."""
+        """Return whether a step only changes the test's VM, or makes one of the others, and stays in its folder."""
         if not self.vm_id or not all(map(self.contains, goal.paths)):
             return False
         if goal.kind is RealStepKind.IMPORT:
             return goal.name == self.import_name and bool(goal.paths)
+        if goal.kind is RealStepKind.NEW_VM:
+            return goal.name == self.new_name and bool(goal.paths)
         if goal.kind is RealStepKind.COPY:
             has_own_name = goal.name in (self.copy_name, self.live_copy_name)
             return goal.original == self.vm_id and has_own_name and bool(goal.paths)

@@ -20,9 +20,10 @@ from hvgui.real_cluster.steps.self_test.own_vms import OwnVms
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.incoming_vm import ExportFacts
 from hvgui.requests.core.request import Request
-from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.network.adapters import AddAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
@@ -77,6 +78,11 @@ def _copy(vm: VirtualMachine, own: OwnVms) -> CloneVm:
 
 def _copy_running(vm: VirtualMachine, own: OwnVms) -> Request:
     return replace(_copy(vm, own), name=own.live_copy_name)
+
+
+def _new_vm(vm: VirtualMachine, own: OwnVms) -> Request:
+    sizes = NewVm(own.new_name, str(uuid.uuid4()), vm.owner, memory_bytes=256 * MIB, size_bytes=64 * MIB)
+    return replace(sizes, generation=2, vcpus=2, vlan=7, iso=own.disc, folder=own.folder)
 
 
 def _set_memory(vm: VirtualMachine, _own: OwnVms) -> Request:
@@ -156,6 +162,8 @@ COURSE = (
     SelfTestStep("Insert", Kind.INSERT_ISO, "Inserts an empty ISO file", lambda vm, own: SetDvdDrive(vm.id, own.disc)),
     SelfTestStep("Eject", Kind.EJECT_ISO, "Ejects the ISO file", lambda vm, _: SetDvdDrive(vm.id)),
     SelfTestStep("Import with new ID", Kind.COPY, "Copies it", _copy, trace=Trace.NEW_ID),
+    SelfTestStep("New VM", Kind.NEW_VM, "Creates another VM, with the ISO file", _new_vm, trace=Trace.NEW_ID),
+    SelfTestStep("Add adapter", Kind.ADD_ADAPTER, "Adds one, without a switch", lambda vm, _: AddAdapter(vm.id)),
     SelfTestStep("Start", Kind.START, "Starts it", lambda vm, _: StartVm(vm.id)),
     SelfTestStep("Add disk", Kind.ADD_DISK, "Adds a disk of 128 MB while it runs", _add_disk, needs_running=True),
     SelfTestStep("Pause", Kind.PAUSE, "Pauses it", lambda vm, _: PauseVm(vm.id), needs_running=True),

@@ -26,7 +26,7 @@ from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.inventories.one_host import desktop
 from tests.harness.real_cluster.tested_host import served_host, shorten_course
 
-_OF_CLUSTERS = {Kind.MIGRATE, Kind.CANCEL_MIGRATION, Kind.DRAIN, Kind.RESUME}
+_OF_CLUSTERS = {Kind.MIGRATE, Kind.CANCEL_MIGRATION, Kind.DRAIN, Kind.RESUME, Kind.CONFIGURE_ROLE}
 
 
 def _run_test(host, on_news=lambda _: None):
@@ -49,6 +49,11 @@ def _withheld(computer="DESK1", *, is_practice=False):
 
 def _has_passed(kind, computer="DESK1"):
     return have_passed([StepGoal(kind, computer)], computer)
+
+
+def _what_a_restart_of_the_host_does(vm):
+    is_left_off = (vm["AutomaticStartAction"], vm["State"]) == ("StartIfRunning", "Off")
+    return "Nothing" if is_left_off else vm["AutomaticStartAction"]
 
 
 def test_course_has_every_kind_of_step_of_a_host():
@@ -88,7 +93,7 @@ def test_every_step_goes_as_rehearsed_and_is_on_again(tmp_path, monkeypatch):
     keep_result("DESK1", Kind.EJECT_ISO, "It went differently.")
     actions = set()
     with served_host(tmp_path, desktop(), monkeypatch) as host:
-        host.before_step = lambda _: actions.update(vm["AutomaticStartAction"] for vm in host.state["vms"][3:])
+        host.before_step = lambda _: actions.update(map(_what_a_restart_of_the_host_does, host.state["vms"][3:]))
         report = _run_test(host)
     assert report.is_ok, [result for result in report.results if result.outcome is not StepOutcome.AS_REHEARSED]
     assert actions == {"Nothing"}

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, memory_file_bytes
 from hvgui.cluster.results.brief import Brief, Figure
@@ -20,11 +21,13 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
+from hvgui.gui.jobs.backends.backend import OnRealCluster
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.load_views import writing_views
 from hvgui.gui.jobs.graphs.route import JobWords
 from hvgui.gui.jobs.graphs.views import GraphView
+from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.request_job import RequestJob, step_of_task
@@ -33,12 +36,13 @@ from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, Spacer, heading_for, vbox
+from hvgui.gui.widgets.controls import Label, Spacer, enable_unless, heading_for, push_button, vbox
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.requests.core.request import node_name
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 
 _FORM_WIDTH = 410
+_CONNECT_FIRST = "Connect to it before you start it, because Windows' installer only waits briefly for a key."
 
 
 def new_vm(context: CommandContext) -> Steps:
@@ -54,7 +58,7 @@ def dialog_of_job(job: NewVmJob, context: CommandContext) -> Steps:
     yield None
     picture = NewVmPicture(job, form.targets)
     yield picture
-    return NewVmDialog(job, form, picture, picture.draw, _FORM_WIDTH, picture_stretch=1)
+    return NewVmDialog(job, form, picture)
 
 
 class NewVmDialog(RequestDialog):
@@ -64,11 +68,33 @@ class NewVmDialog(RequestDialog):
     has_afterward = True
     has_essential_picture = True
 
+    def __init__(self, job: NewVmJob, form: NewVmForm, picture: NewVmPicture) -> None:
+        super().__init__(job, form, picture, picture.draw, _FORM_WIDTH, picture_stretch=1)
+        self.connect_button = push_button(tr("C&onnect..."), "connect to new vm", self._connect, self)
+        self.connect_button.setAutoDefault(False)
+        self.connect_button.hide()
+        self.buttons.add_own(self.connect_button)
+
+    def show_phase(self) -> None:
+        super().show_phase()
+        job = self.job
+        is_offered = job.phase is JobPhase.DONE and not job.backend.is_simulated and job.created is not None
+        self.connect_button.setVisible(is_offered)
+        if is_offered:
+            from hvgui.gui.features.vms.vmconnect import why_no_connection  # noqa: PLC0415  a lab doesn't need it
+
+            enable_unless(self.connect_button, why_no_connection(self.context), tr("Opens its screen."))
+
+    def _connect(self) -> None:
+        if (created := self.job.created) is not None:
+            self.context.window.run_command("vm.connect", refs=(created,))
+
 
 class NewVmJob(RequestJob):
     """Creates a VM, which only takes time with a fixed disk. The VM's start follows as a task of its own."""
 
     creates_vms = True
+    on_real_cluster = OnRealCluster.CARRY_OUT
     send_text = "&Create"
     again_text = "&Create another"
 
@@ -91,10 +117,18 @@ class NewVmJob(RequestJob):
         """The VM, once the cluster has it."""
         if not self.parts:
             return None
+        if self.backend.step_ids:
+            return self._vm_of_real_step()
         vm_id = self.parts[0].vm
         if vm_id is None:
             return None
         return self.cluster.vms.get(vm_id)
+
+    def _vm_of_real_step(self) -> VirtualMachine | None:
+        from hvgui.real_cluster.steps.kinds.importing import find_new_vm  # noqa: PLC0415  a lab doesn't need it
+
+        goals = (step.sent.goal for step in self.bridge.steps if step.sent.id in self.backend.step_ids)
+        return next((find_new_vm(goal, self.cluster.vms.values()) for goal in goals), None)
 
     @property
     def vm(self) -> VirtualMachine | None:
@@ -154,6 +188,8 @@ class NewVmJob(RequestJob):
             return
         if not request.then_start:
             yield tr("It will stay off.")
+        elif not (request.installed_bytes or request.image or request.existing_disk):
+            yield tr("It will have no guest until you install one.")
         elif counts_clients(self.cluster, (vm.id,)) and vm.clients.connections:
             yield tr("It will serve {count} clients.", count=vm.clients.connections)
         elif counts_clients(self.cluster, (vm.id,)):
@@ -215,6 +251,22 @@ class NewVmJob(RequestJob):
         was_to_start = self.request is not None and self.request.then_start
         rating = Rating.WARNING if was_to_start else Rating.GOOD
         return Brief(tr("{vm} was created on {node}, and is off", vm=vm.name, node=node), rating)
+
+    def describe_real_effect(self) -> str:
+        vm = self.created_vm
+        if vm is None:
+            return ""
+        node = node_name(self.cluster, vm.owner)
+        effect = tr("{vm} is on {node}, and is {state}.", vm=vm.name, node=node, state=label(vm.state))
+        if vm.generation == 2 and vm.discs and not vm.state.holds_memory:
+            return f"{effect} {tr(_CONNECT_FIRST)}"
+        return effect
+
+    def next_step(self) -> NextStep | None:
+        vm = self.created_vm
+        if vm is None or vm.state.holds_memory or self.backend.is_simulated:
+            return None
+        return NextStep(tr("&Start..."), "vm.start", (vm_ref(vm.id),))
 
     def step_title(self, part: JobPart) -> str:
         return tr("Create {vm}", vm=part.vm_name or tr("the VM"))

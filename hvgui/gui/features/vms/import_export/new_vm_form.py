@@ -43,6 +43,7 @@ from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
 from hvgui.requests.checks.new_vm_checks import needs_by_place
 from hvgui.requests.checks.starting_disk import is_old_format, vm_started_from
 from hvgui.requests.checks.volume_choice import VolumeOption, local_destination, volume_options
+from hvgui.requests.network.adapters import HIGHEST_VLAN
 from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
 from hvgui.requests.vms.new_vm_settings import minimum_of
 
@@ -90,7 +91,16 @@ class NewVmForm(JobForm):
         yield
         self.targets = TargetList()
         """The list of nodes. It stands in the picture, above the memory of the selected node."""
-        rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
+        # A real VM is of no use without these, and a lab's comes with its guest.
+        for_installing = (self.disc, FieldRow(self.network, self.vlan))
+        rare_fields = (
+            self.system,
+            self.generation,
+            self.is_fixed,
+            *(() if self._is_real else for_installing),
+            self.compatibility,
+            self.then_start,
+        )
         self.more = Section(tr("More options"), "new vm more", rare_fields)
         rows = (
             self.name,
@@ -98,6 +108,7 @@ class NewVmForm(JobForm):
             FieldRow(self.memory, self.is_dynamic),
             self.start,
             FieldRow(self.disk, self.vcpus),
+            *(for_installing if self._is_real else ()),
             self.place,
             self.folder,
             self.more,
@@ -127,6 +138,7 @@ class NewVmForm(JobForm):
             _FIRST_WORKLOAD,
             {name: tr(title) for name, title in _WORKLOAD_TITLES.items()},
             tip=tr("Gives the virtual machine its load and its clients. You can change them later in its Settings."),
+            shown=lambda: not self._is_real,
         )
         self.is_dynamic = check_box(
             "new vm dynamic",
@@ -193,7 +205,24 @@ class NewVmForm(JobForm):
         )
         example = tr("C:\\ClusterStorage\\Volume1\\setup.iso")
         self.disc = text("new vm disc", tr("&Install from"), "", example=example, codes=("path",))
-        self.then_start = check_box("new vm start", tr("&Start the virtual machine when it is ready"), True)
+        self.vlan = number("new vm vlan", tr("&VLAN"), 0, (0, HIGHEST_VLAN), least=tr("Untagged"), codes=("vlan",))
+        self.compatibility = check_box(
+            "new vm compatibility",
+            tr("Processor compati&bility"),
+            False,
+            tip=tr("Lets it live migrate to a node with an older processor of the same manufacturer."),
+        )
+        self.then_start = check_box(
+            "new vm start",
+            tr("&Start the virtual machine when it is ready"),
+            not self._is_real,
+            shown=lambda: not self._is_real,
+        )
+
+    @property
+    def _is_real(self) -> bool:
+        """A real VM has no load or clients until somebody has installed them, and is created off."""
+        return self.context.is_following
 
     def _propose_generation(self) -> None:
         """Follow the starting file and the operating system, unless the user has selected another generation."""
@@ -269,12 +298,14 @@ class NewVmForm(JobForm):
             lun=home.lun,
             then_start=self.then_start.value,
             iso=self.disc.value,
-            workload=self.workload.value,
+            workload="" if self._is_real else self.workload.value,
             dynamic_memory=self.is_dynamic.value,
             folder=self.folder.entered,
             installed_bytes=self._installed_bytes(),
             image="" if start.takes_file else path,
             existing_disk=path if start.takes_file else "",
+            vlan=self.vlan.value,
+            processor_compatibility=self.compatibility.value,
         )
 
     def _installed_bytes(self) -> int:
@@ -346,6 +377,8 @@ class NewVmForm(JobForm):
             remarks.append(Remark(volume.rating, volume.concern))
         elif request.size_bytes and volume.rating is Rating.UNKNOWN:
             remarks.append(Remark(Rating.UNKNOWN, tr("The free space of {volume} isn't known.", volume=volume.name)))
+        if self._is_real:
+            return dataclasses.replace(draft, remarks=tuple(remarks))
         load = Detail("Its usual load", (_load_text(new_machine(self.cluster, request)),))
         return dataclasses.replace(draft, remarks=tuple(remarks), details=(load,))
 

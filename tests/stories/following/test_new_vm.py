@@ -1,0 +1,83 @@
+"""A new user creates VMs on the practice cluster, starts them, and finishes one whose step has stopped halfway."""
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.real_cluster.practice.definition import practice_record
+from hvgui.real_cluster.steps.senders import PracticeSender
+from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
+from tests.stories.following.test_carrying_out import Administrator
+
+pytestmark = pytest.mark.thorough
+ISO = "C:\\ClusterStorage\\Volume1\\setup.iso"
+
+
+@pytest.fixture
+def admin(qtbot, follow):
+    administrator = Administrator(qtbot, follow, practice_record(), None, is_practice=True)
+    administrator.allow()
+    return administrator
+
+
+def fill_in(admin):
+    dialog = admin.open_dialog(node_ref(next(iter(admin.followed.cluster.nodes))), "new-vm.create")
+    form = dialog.form
+    form.name.value, form.disc.value, form.vlan.value, form.compatibility.value = "NEW1", ISO, 12, True
+    form.recheck()
+    admin.qtbot.waitUntil(lambda: [request.vlan for request in dialog.job.draft.requests] == [12])
+    return dialog
+
+
+def test_vm_arrives_off_and_its_result_offers_connect_and_start(admin):
+    dialog = fill_in(admin)
+    assert not dialog.form.then_start.control.isVisible() and not dialog.form.workload.control.isVisible()
+    admin.press_real(dialog)
+    confirmation = admin.confirmation()
+    assert "VLAN 12" in confirmation.proposal.change
+    assert "client" not in confirmation.answer.text
+    admin.send(confirmation)
+    assert admin.settle().state is RealStepState.DONE
+    admin.qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE and dialog.connect_button.isVisible())
+
+    vm = admin.followed.cluster.vms[admin.followed.vm("NEW1")]
+    assert (vm.state, vm.adapters[0].vlan, vm.processor_compatibility) == (VmState.OFF, 12, True)
+    assert "Connect to it before you start it" in dialog.brief().outcome
+    assert "practice cluster has no consoles" in dialog.connect_button.toolTip()
+    assert dialog.buttons.main.text() == "&Start..."
+    dialog.buttons.main.click()
+    admin.finish(RealStepKind.START)
+
+
+def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch):
+    followed = admin.followed
+    send = PracticeSender.send
+
+    def stop_halfway(sender, proposal, record, on_result):
+        half = replace(proposal, request=replace(proposal.request, vcpus=1, processor_compatibility=False))
+        send(sender, half, record, lambda _: on_result(ScriptResult(ScriptEnd.ERROR, "Access is denied.")))
+
+    dialog = fill_in(admin)
+    admin.press_real(dialog)
+    with monkeypatch.context() as patched:
+        patched.setattr(PracticeSender, "send", stop_halfway)
+        admin.send()
+    assert admin.settle().state is RealStepState.FAILED
+    dialog.close()
+    (row,) = followed.controls.failures.rows
+    assert row.sentences.text().startswith("NEW1 was created without its processor settings.")
+    assert row.start_button.text() == "Finish NEW1..."
+
+    row.start_button.click()
+    admin.finish(RealStepKind.PROCESSORS)
+    followed.read(5)
+    assert not any(step.has_open_failure for step in followed.bridge.steps)
+
+
+def test_configure_role_is_in_the_menu_of_a_vm_without_one(admin):
+    admin.right_click(vm_ref(admin.followed.vm("TEST05")), "vm.configure-role")
+    admin.finish(RealStepKind.CONFIGURE_ROLE)
+    assert admin.followed.cluster.vms[admin.followed.vm("TEST05")].highly_available
