@@ -433,6 +433,17 @@ def test_no_vm_is_shut_down_unless_all_can_start_again(qtbot, furnished):
 
 
 @pytest.mark.thorough
+def test_field_keeps_a_minimum_that_only_the_vms_out_of_view_have(qtbot, furnished):
+    app = furnished(memory_record([small_vm(0), dynamic_guest(1)]))
+    minimum_bytes = cluster_of(app).vms[VmId(1)].memory.settings.least_bytes
+    form = opened_for_all(app).form
+    form.shown.value = VM
+    assert form.minimum.value != minimum_bytes
+    form.minimum.value = minimum_bytes
+    assert form.minimum.value == minimum_bytes
+
+
+@pytest.mark.thorough
 def test_only_the_refused_one_of_several_edits_is_marked(qtbot, furnished):
     dialog = opened(qtbot, furnished(memory_record([dynamic_guest(0, 500)])), "VM00")
     dialog.form.buffer.value = 30
