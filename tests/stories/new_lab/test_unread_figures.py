@@ -124,7 +124,7 @@ def test_apply_says_that_the_lost_changes_were_not_read(qtbot, furnished, tmp_pa
     app.bridge.session.submit(TakeSnapshot(ref.vm, "before")).result(PATIENCE_SECONDS)
     _skip_minutes(qtbot, app, 5)
     picture = _opened(app, ref, "vm.revert").picture
-    qtbot.waitUntil(lambda: "Size not read, discarded" in picture.summary())
+    qtbot.waitUntil(lambda: "Size not read, discarded" in picture.chain.summary())
 
 
 def test_overview_and_add_node_show_no_assumed_size_as_a_fact(qtbot, furnished, tmp_path):
