@@ -20,6 +20,7 @@ _WHOLE = (
     "stories/test_four_dialogs.py",
     "stories/test_afterward.py",
     "stories/test_afterward_pictures.py",
+    "stories/test_dialogs_keep_their_word.py",
     "stories/migration/",
     "stories/storage/test_add_disk.py",
     "stories/vms/test_dynamic_memory_dialog.py",

@@ -27,6 +27,7 @@ from hvgui.real_cluster.steps.senders import StepSender
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.strictness.surroundings import OWN_FAMILY
+from tests.harness.window.card_laws import watch_cards
 from tests.harness.window.fonts import OTHER_FONTS, installed_fonts
 from tests.harness.window.lockstep import LockstepBot, keep_in_step
 from tests.harness.window.mock_session import MockSession
@@ -44,6 +45,11 @@ def usual_patches() -> Iterator[pytest.MonkeyPatch]:
 @pytest.fixture(autouse=True)
 def _in_lockstep(usual_patches: pytest.MonkeyPatch) -> Iterator[None]:
     yield from keep_in_step(usual_patches)
+
+
+@pytest.fixture(autouse=True)
+def _under_the_laws_of_cards(usual_patches: pytest.MonkeyPatch) -> Iterator[None]:
+    yield from watch_cards(usual_patches)
 
 
 @pytest.fixture

@@ -1,0 +1,157 @@
+"""What no card of a job may show, whatever the lab is like. Each story checks every card that it comes across."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from itertools import pairwise
+
+import pytest
+
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
+from hvgui.cluster.results.brief import Brief, Figure, Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.phase import JobPhase
+
+_JOBS = ("MigrateJob", "AddDiskJob", "ImportJob", "MemoryJob", "MoveStorageJob", "NewVmJob")
+"""By their names, so that a story only imports the dialogs that it opens."""
+_UNITS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
+_AMOUNT = re.compile(r"([\d.,]+)\s(ms|s|min|h|[KMGT]?B)\b")
+_SOME_OF_ALL = re.compile(r"(\d+) of \d+")
+_RESOURCES_OF_CODES = {
+    **dict.fromkeys(
+        ("unmet-demand", "demand-above-limit", "node-is-full", "node-is-too-small"), StandingQuestion.MEMORY
+    ),
+    **dict.fromkeys(("nearly-full", "little-room", "overcommitted", "fills-volume"), StandingQuestion.SPACE),
+    **{question.value: question for question in StandingQuestion},
+}
+_MAX_FIGURES = 3
+
+
+def amount_of(figure: Figure) -> float | None:
+    """Return the seconds or bytes of a figure such as `2 min 10 s`. None: it's a range, a bound, or no amount."""
+    parts = _AMOUNT.findall(figure.value)
+    if not parts or re.search(" to |[<≤≥]", figure.value):
+        return None
+    return sum(float(number.replace(",", "")) * _UNITS[unit] for number, unit in parts)
+
+
+def count_on_button(dialog: JobDialog) -> int:
+    """Return how many of the job's VMs the main button promises to migrate."""
+    some = _SOME_OF_ALL.search(dialog.buttons.main.text())
+    return int(some[1]) if some else len(dialog.job.vms)
+
+
+def broken_laws(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    """Yield what a reader of the card could see to be wrong."""
+    yield from _of_colors(dialog, brief)
+    yield from _of_row(dialog, brief)
+    if len(brief.figures) > _MAX_FIGURES:
+        yield "there are more than three figures"
+    if dialog.job.phase is not JobPhase.DRAFTING or dialog.job.draft.is_checking:
+        return
+    yield from _of_vms_that_are_off(dialog, brief)
+    if type(dialog.job).__name__ == "MigrateJob":
+        yield from _of_blackout(dialog, brief)
+        yield from _of_counts(dialog, brief)
+    if type(dialog.job).__name__ == "MemoryJob":
+        yield from _of_needed_memory(dialog, brief)
+
+
+def _troubles(brief: Brief) -> list[Remark]:
+    return [remark for remark in (brief.lead, *brief.remarks) if remark.rating.is_trouble]
+
+
+def _of_colors(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    if brief.rating is Rating.GOOD and (_troubles(brief) or any(answer.warns for answer in brief.afterward)):
+        yield "the card is green above a warning"
+    if brief.rating is Rating.GOOD and dialog.job.phase is JobPhase.DRAFTING and dialog.job.draft.obstacle:
+        yield "the card is green above a refusal"
+    troubles = [remark for remark in brief.remarks if remark.rating.is_trouble]
+    if any(first.rating.rank < second.rating.rank for first, second in pairwise(troubles)):
+        yield "a worse remark stands below a lesser one"
+    if max(Counter(remark.text for remark in _troubles(brief)).values(), default=0) > 1:
+        yield "a warning is given twice"
+
+
+def _of_row(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    topics = [answer.question.topic for answer in brief.afterward]
+    if len(set(topics)) < len(topics):
+        yield "the row Afterward has two items on one topic"
+    checked = [answer.margin for answer in brief.afterward if answer.rating is Rating.GOOD]
+    for trouble in _troubles(brief):
+        margin = trouble.margin
+        if margin is None and trouble.code in _RESOURCES_OF_CODES:
+            margin = MarginKey(_RESOURCES_OF_CODES[trouble.code])
+        if margin is not None and any(map(margin.covers, checked)):
+            yield "a check mark stands under a warning on the same resource and object"
+        if trouble.code == "will-not-start" and checked:
+            yield "a check mark stands under VMs that won't start"
+    job = dialog.job
+    # A disk whose formatting is canceled stays attached.
+    has_done_nothing = type(job).__name__ != "AddDiskJob" and all(part.phase is JobPhase.CANCELED for part in job.parts)
+    if job.phase is JobPhase.CANCELED and has_done_nothing and any(answer.warns for answer in brief.afterward):
+        yield "a canceled job warns of what it hasn't done"
+
+
+def _of_vms_that_are_off(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    job = dialog.job
+    vms = [job.cluster.vms[vm] for vm in job.vms if vm in job.cluster.vms]
+    harm = job.harm()
+    if not vms or any(vm.state is not VmState.OFF for vm in vms) or (harm is not None and harm.vms):
+        return
+    if "client" in brief.summary.lower() or any("blackout" in figure.label for figure in brief.figures):
+        yield "a VM that is off has clients"
+
+
+def _of_blackout(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    if dialog.job.kind is not TaskKind.LIVE_MIGRATION or is_imported(dialog.job.cluster):
+        return
+    for figure in brief.figures:
+        if "blackout" in figure.label and not figure.value.startswith("≈") and " to " not in figure.value:
+            yield "the blackout of a live migration is forecast as if it were exact"
+
+
+def _of_counts(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    job = dialog.job
+    on_card = re.search(r"(\d+) of \d+ VMs (will move|can start)", brief.text)
+    if not job.is_for_several or on_card is None:
+        return
+    moves = dialog.page.list.moves
+    in_list = sum(move.is_ahead or (move.vm in job.draft.leaders and move.status is not None) for move in moves)
+    if not int(on_card[1]) == count_on_button(dialog) == in_list:
+        yield f"the card counts {on_card[1]} VMs, the button {count_on_button(dialog)}, and the list {in_list}"
+
+
+def _of_needed_memory(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    outlook = dialog.job.outlook
+    peak = outlook.find_peak(outlook.shown_vm)
+    for figure in brief.figures:
+        needed_bytes = amount_of(figure) if figure.label == "needed" else None
+        if peak is not None and needed_bytes is not None and needed_bytes < 0.98 * peak.size_bytes:
+            yield "the memory that is called needed is below the guest's peak"
+
+
+def watch_cards(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    """The body of the fixture that fails a story if one of its cards has broken a law."""
+    faults: dict[str, str] = {}
+    show_answer = JobDialog._show_answer
+
+    def show_and_check(dialog: JobDialog) -> None:
+        earlier = dialog.answer.brief
+        show_answer(dialog)
+        brief = dialog.answer.brief
+        if brief is not earlier and type(dialog.job).__name__ in _JOBS:
+            for law in broken_laws(dialog, brief):
+                faults.setdefault(
+                    law, f"{dialog.windowTitle()}: {brief.text} {brief.figures_text} {brief.afterward_text}"
+                )
+
+    monkeypatch.setattr(JobDialog, "_show_answer", show_and_check)
+    yield
+    assert not faults, faults
