@@ -66,6 +66,11 @@ class SpacePicture(msgspec.Struct, frozen=True, gc=False):
     """False for a real place without a history. Its curves only have what is known, and may be just one point."""
 
     @property
+    def has_curve(self) -> bool:
+        """Whether the picture is more than the present use."""
+        return len(self.with_job) > 1 or len(self.past) > 1
+
+    @property
     def resource(self) -> Resource:
         """What the picture is about."""
         return Resource.SPACE

@@ -37,8 +37,10 @@ _FOLDER_PARAMETERS = {
 def parts_of(vm: VirtualMachine) -> tuple[VmPart, ...]:
     """Return all parts of a VM. A folder is only a part of its own if it doesn't move with the configuration."""
     with_configuration = chosen_folders(vm, (FileUse.CONFIGURATION,))[1:]
-    uses = (folder.use for folder in folders_of(vm) if folder not in with_configuration)
-    return (*uses, *(disk.slot for disk in vm.disks))
+    uses = [folder.use for folder in folders_of(vm) if folder not in with_configuration]
+    # The other folders are mostly empty, and would push the disks out of view.
+    first = [use for use in uses if use is FileUse.CONFIGURATION]
+    return (*first, *(disk.slot for disk in vm.disks), *uses[len(first) :])
 
 
 def chosen_folders(vm: VirtualMachine, parts: Sequence[VmPart]) -> list[VmFolder]:

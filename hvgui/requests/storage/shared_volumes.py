@@ -462,7 +462,8 @@ class LeaveRequest(VolumeRequest, frozen=True):
         unread = unread_image_warnings(cluster, volume.name, running)
         if not users:
             return unread
-        text = f"{vm_names(cluster, users)} will be saved first, and stay saved until you start them again."
+        them = plural(len(users), "it", "them")
+        text = f"{vm_names(cluster, users)} will be saved first, and stay saved until you start {them} again."
         return (warning("vms-saved", text), *save_room_warnings(cluster, [cluster.vms[vm] for vm in users]), *unread)
 
     def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:

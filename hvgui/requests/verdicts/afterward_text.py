@@ -10,6 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import first_memory_file_bytes
 from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.margin_limits import EVERYTHING_STOPS, days_of, is_unchanged, share_filled_a_day
@@ -24,6 +25,7 @@ from hvgui.cluster.values.units import format_bytes, format_compared_bytes, form
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.problems import blockers, capitalized, vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.findings.parts import some_vms
 from hvgui.requests.findings.volumes import pausing_vms
 from hvgui.requests.verdicts.failure_text import if_they_fail, state_each_node
@@ -108,7 +110,8 @@ def _answer_on_failover(difference: Difference, now: Margins) -> AfterwardAnswer
 
 def _short_text_of_loss(margin: FailureMargin) -> str:
     loss = _name_of_loss(margin)
-    lacks_memory = any(why.lacks_memory for why in margin.loss.reasons.values())
+    # A node that is full may hide that it also lacks a VM's ISO file or switch.
+    lacks_memory = any(set(why.refusals.codes) == {RefusalCode.MEMORY} for why in margin.loss.reasons.values())
     lacks_room = lacks_memory or margin.verdict.reasons[0].code in _FOR_LACK_OF_ROOM
     return f"No room for {loss}" if lacks_room else f"Can't sustain {loss}"
 
@@ -131,8 +134,8 @@ def _warning_on_failures(difference: Difference, now: Margins) -> AfterwardAnswe
     elif newly_lost:
         kind = worst.verdict.failure.place_kind or "node"
         how_many = f"{len(newly_lost):,} more {plural(len(newly_lost), kind, f'{kind}s')}"
-        forecast = f"{how_many} could no longer fail."
-        sentence = f"{how_many} can no longer fail."
+        forecast = f"The cluster could no longer do without {how_many}."
+        sentence = f"The cluster can no longer do without {how_many}."
     else:
         forecast = f"{capitalized(loss)} would leave more VMs offline."
         sentence = f"{capitalized(loss)} now leaves more VMs offline."
@@ -339,7 +342,10 @@ def _warnings_on_starts(difference: Difference, now: Margins) -> Iterator[Afterw
         if not vms:
             continue
         names = vm_names(cluster, vms)
-        files = plural(len(vms), "its memory file", "their memory files")
+        files = "their memory files"
+        if len(vms) == 1:
+            size_bytes = first_memory_file_bytes(cluster.profile, cluster.vms[vms[0]], will_start=True)
+            files = f"its memory file of {format_bytes(size_bytes)}" if size_bytes else "its memory file"
         yield AfterwardAnswer(
             StandingQuestion.START,
             Rating.WARNING,

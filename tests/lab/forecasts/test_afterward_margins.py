@@ -59,7 +59,9 @@ def test_pinned_vm_hides_no_later_loss_of_failover() -> None:
 
     answer = answer_on(forecast, FAILOVER)
     assert (forecast.brief.code, answer.before, answer.after) == (FAILOVER.value, 1, 2)
-    assert answer.forecast.startswith("1 more node could no longer fail. If B fails, SQL stays offline")
+    assert answer.forecast.startswith(
+        "The cluster could no longer do without 1 more node. If B fails, SQL stays offline"
+    )
 
 
 def test_job_that_leaves_a_pinned_vm_alone_is_green_and_says_as_before() -> None:

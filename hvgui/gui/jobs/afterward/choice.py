@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.results.afterward import AfterwardAnswer, RowTopic, warnings_among
-from hvgui.cluster.results.margin_pictures import MissingPicture
+from hvgui.cluster.results.margin_pictures import MissingPicture, SpacePicture
 
 
 class PictureChoice:
@@ -66,5 +66,8 @@ class PictureChoice:
 
 
 def has_drawing(answer: AfterwardAnswer) -> bool:
-    """Return whether an answer's own picture is more than the reason why there is none."""
-    return bool(answer.pictures) and not isinstance(answer.pictures[0], MissingPicture)
+    """Return whether an answer's own picture is more than a dot, or the reason why there is none."""
+    picture = next(iter(answer.pictures), None)
+    if isinstance(picture, SpacePicture):
+        return picture.has_curve
+    return picture is not None and not isinstance(picture, MissingPicture)

@@ -31,6 +31,7 @@ from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, hbox, link_butt
 
 _SPACING = 4
 _NO_HISTORY = "No history of its use was read, so it may fill sooner."
+_ONLY_PRESENT = "No history of its use was read, so only its present use is known."
 _ASSUMED_DISKS = "How each VM's load is divided among its disks is assumed."
 
 
@@ -68,8 +69,12 @@ class AfterwardView(QWidget):
         self._table_area.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
         self.message = WrappedLabel(parent=self, tone=Ink.MUTED, name="why no picture")
         self.message.setAlignment(Qt.AlignmentFlag.AlignCenter)
+        # A label doesn't take the spare height, which would push the buttons down.
+        self._message_area = QWidget(self)
+        self._message_area.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
+        self._message_area.setLayout(vbox(self.message, margins=0))
         self.note = WrappedLabel(parent=self, tone=Ink.MUTED, name="afterward note")
-        self._bodies = (self.week, self.space, self._table_area, self.message)
+        self._bodies = (self.week, self.space, self._table_area, self._message_area)
         for chart in (self.week, self.space):
             chart.surroundings = self
         header = hbox(hbox(*self.buttons.values(), spacing=6), (self.legend, 1), self.live_link, spacing=12)
@@ -95,7 +100,7 @@ class AfterwardView(QWidget):
         self._pictures = ()
         self.picture = None
         self.message.setText(text)
-        self._show_body(self.message, "")
+        self._show_body(self._message_area, "")
 
     def forget_resource(self) -> None:
         """Begin with the first picture again, because an item was opened."""
@@ -118,15 +123,13 @@ class AfterwardView(QWidget):
             case SpacePicture():
                 now = self._calendar.moment(local_ns(self._now_ns))
                 self.space.show_picture(picture, self._sides, None if now is None else now.date())
-                self._show_body(
-                    self.space, title, self.space.lines, "" if picture.knows_all_growth else tr(_NO_HISTORY)
-                )
+                self._show_body(self.space, title, self.space.lines, _note_on(picture))
             case FailoverPicture():
                 self.failover.show_picture(picture, self._sides)
                 self._show_body(self._table_area, title)
             case MissingPicture():
                 self.message.setText(picture.reason)
-                self._show_body(self.message, title)
+                self._show_body(self._message_area, title)
 
     def _show_body(self, body: QWidget, title: str, lines: tuple[LineStyle, ...] = (), note: str = "") -> None:
         resources = {picture.resource for picture in self._pictures}
@@ -144,3 +147,9 @@ class AfterwardView(QWidget):
             if other is not body:
                 other.hide()
         body.show()
+
+
+def _note_on(picture: SpacePicture) -> str:
+    if picture.knows_all_growth:
+        return ""
+    return tr(_NO_HISTORY if picture.has_curve else _ONLY_PRESENT)

@@ -601,6 +601,10 @@ def _assert_first_graph_is_in_view(user):
     user.qtbot.waitUntil(lambda: dialog.buttons.main.isEnabled() and not dialog.job.forecast.is_coming)
     dialog.redraw()
     graph = dialog.findChild(JobGraph)
+    if dialog.pictures.hides_live_graph:
+        assert dialog.pictures.view.isVisible() and dialog.pictures.view.picture is not None
+        dialog.pictures.show_live_graph()
+        dialog.redraw()
     if graph is None or graph.view is None:
         pictures = (*dialog.findChildren(Chart), *dialog.findChildren(PaintedChart))
         assert any(picture.isVisible() for picture in pictures)
