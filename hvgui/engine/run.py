@@ -328,7 +328,8 @@ def _react(world: World) -> None:
         failback.return_drained_vms(world)
     if world.shutdowns:
         shutdown.advance(world)
-    restart.advance(world)
+    if world.restart_in_turn is not None:
+        restart.advance(world)
     maintenance.advance(world)
 
 

@@ -370,7 +370,10 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def has_local_disk(self) -> bool:
         """Return whether one of its disks is stored on a node's own drive."""
-        return any(disk.local_node is not None for disk in self.disks)
+        for disk in self.disks:  # noqa: SIM110  a drain asks this of every VM, and a generator is slower
+            if disk.local_node is not None:
+                return True
+        return False
 
     @property
     def has_pass_through_disk(self) -> bool:

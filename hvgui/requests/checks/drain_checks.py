@@ -104,13 +104,11 @@ def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     vms = cluster.vms_owned_by(node)
     remaining = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
     member_count = len(members(cluster))
-
-    def drain_order(vm: VirtualMachine) -> tuple[int, int, VmId]:
+    by_turn = {}
+    for vm in remaining:
         owner_count = member_count if vm.possible_owners is None else len(vm.possible_owners)
-        return -vm.priority, owner_count, vm.id
-
-    remaining.sort(key=drain_order)
-    return remaining
+        by_turn[-vm.priority, owner_count, vm.id] = vm
+    return [by_turn[turn] for turn in sorted(by_turn)]
 
 
 def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -25,6 +25,8 @@ _WITHOUT_FOLDER = {
 
 def lost_folder_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     """Check that a VM's own node can access the folders that it needs."""
+    if not vm.folders:
+        return ()
     return tuple(_refusal(cluster, vm, folder) for folder in lost_folders(cluster, vm)[:1])
 
 

@@ -302,8 +302,9 @@ def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
             problems += _disk_problems(cluster, vm, disk, to)
     for image in images_of(cluster, vm):
         problems += _image_problems(cluster, vm, image, to)
-    for folder in needed_folders(vm):
-        problems += _disk_problems(cluster, vm, folder.as_file, to)
+    if vm.folders:
+        for folder in needed_folders(vm):
+            problems += _disk_problems(cluster, vm, folder.as_file, to)
     return tuple(dict.fromkeys(problems)) if problems else ()
 
 

@@ -197,7 +197,9 @@ class NetworkOutages:
         self._cluster = cluster
         self._down, self._lost = _down_and_lost_links(cluster)
         self._unbound = unbound_switches(cluster)
-        self.nodes = sorted({node for node, _ in (*self._lost, *self._unbound)})
+        self.nodes: list[NodeId] = []
+        if self._lost or self._unbound:  # Every event asks.
+            self.nodes = sorted({node for node, _ in (*self._lost, *self._unbound)})
 
     def network(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return the name of a network that the VM doesn't have on a node. Empty: it has all of them."""

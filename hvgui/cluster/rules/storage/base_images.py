@@ -20,7 +20,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 
 def needed_files(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
     """Return the files that a node must be able to access to start or take a VM. The VM may be a planned one."""
-    files = disks_and_images(cluster, vm)
+    files = vm.disks + images_of(cluster, vm)
     if not vm.folders:
         return files
     return files + tuple(folder.as_file for folder in needed_folders(vm))

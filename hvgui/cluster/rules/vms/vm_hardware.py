@@ -18,9 +18,9 @@ def is_imported(cluster: Cluster) -> bool:
 
     Labs of earlier versions have only some of these marks.
     """
-    return (
-        cluster.gaps.is_recorded or cluster.sources.is_recorded or bool(cluster.collected or cluster.readings.by_date)
-    )
+    if cluster.gaps.is_recorded or cluster.collected or cluster.readings.by_date:
+        return True
+    return bool(cluster.sources.origins) and cluster.sources.is_recorded
 
 
 def dvd_slots_of(vm: VirtualMachine) -> tuple[Slot, ...]:
