@@ -68,4 +68,4 @@ def paint_files_tile(painter: QPainter, inks: CardStyle, rect: QRectF, vm: Store
 
 def files_text(vm: StoredVm) -> str:
     """Return the label of a VM's files."""
-    return tr("Disks of {vm}", vm=vm.name)
+    return tr("Files of {vm}", vm=vm.name)

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from hvgui.cluster.records.vm_settings import FOLDER_PROPERTIES
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.exchange.inventory.format.properties import Absence, failed_queries, properties
 from tests.harness.inventories.collected_inventories import collected_by, sound_inventory, without_a_row
@@ -69,7 +70,7 @@ def test_property_with_a_use_is_read_by_the_import() -> None:
     folder = Path(__file__).parents[3] / "hvgui" / "exchange" / "inventory"
     sources = "".join(path.read_text(encoding="utf-8") for path in folder.rglob("*.py") if path.stem != "anonymizing")
     used = {path.rpartition(".")[2] for path, row in properties().items() if row.use}
-    read = set(re.findall(r'[".]([^".]+)(?=")', sources))
+    read = set(re.findall(r'[".]([^".]+)(?=")', sources)) | set(FOLDER_PROPERTIES.values())
     assert sorted(used - read) == []
 
 

@@ -189,7 +189,8 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
     assert not dialog.buttons.main.isEnabled(), "nothing is planned yet"
     settle(qtbot, window)
     assert turns.most <= MAX_CHECKS
-    assert len(dialog.job.draft.requests) > 900
+    assert len(dialog.job.draft.plans) > 900
+    assert len(dialog.job.draft.requests) > 100, "the others only fit once these have left"
     assert dialog.buttons.main.isEnabled()
     dialog.close()
 

@@ -933,7 +933,7 @@ $Commands = @{
         $made = @{ SwitchName = if ($b.SwitchName) { Get-SwitchOn $vm.ComputerName $b.SwitchName } else { '' }; vlan = 0; IsLegacy = [bool] $b.IsLegacy }
         $made.ClusterMonitored, $made.DynamicMacAddressEnabled = $true, $true
         $vm.adapters += $made
-        if ($b.Passthru) { New-View ([VMNetworkAdapter]) $made }
+        if ($b.Passthru) { New-View ([VMNetworkAdapter]) $made @{ vm = $vm } }
     }
     'Remove-VMNetworkAdapter' = { $one = $b.VMNetworkAdapter[0]; $one.vm.adapters = @($one.vm.adapters.Where({ $_ -ne $one.of })) }
     'Connect-VMNetworkAdapter' = { $one = $b.VMNetworkAdapter[0]; $one.of.SwitchName = Get-SwitchOn $one.vm.ComputerName $b.SwitchName }

@@ -101,9 +101,10 @@ def test_a_new_vm_is_made_on_its_node_and_its_files_beside_its_disk() -> None:
     assert wish.statements(cluster).splitlines() == [
         r"New-VHD -Path 'C:\ClusterStorage\Volume1\WEB09\WEB09.vhdx' -SizeBytes 64424509440 -Fixed"
         " -ComputerName 'NODE1'",
-        r"New-VM -Name 'WEB09' -MemoryStartupBytes 1073741824 -Generation 1 -Path 'C:\ClusterStorage\Volume1'"
+        "$created = New-VM -Name 'WEB09' -MemoryStartupBytes 1073741824 -Generation 1"
+        r" -Path 'C:\ClusterStorage\Volume1'"
         r" -VHDPath 'C:\ClusterStorage\Volume1\WEB09\WEB09.vhdx' -ComputerName 'NODE1'",
-        "$vm = Get-VM -Name 'WEB09' -ComputerName 'NODE1'",
+        "$vm = Get-VM -Id $created.Id -ComputerName 'NODE1'",
         "$vm | Set-VMProcessor -Count 2 -CompatibilityForMigrationEnabled $false"
         " -RelativeWeight 100 -Reserve 0 -Maximum 100",
         "$vm | Set-VMMemory -DynamicMemoryEnabled $false -Priority 50",
@@ -111,8 +112,8 @@ def test_a_new_vm_is_made_on_its_node_and_its_files_beside_its_disk() -> None:
         "$vm | Set-VMBios -StartupOrder 'CD', 'IDE', 'LegacyNetworkAdapter', 'Floppy'",
         f"$vm | Get-VMIntegrationService | Where-Object {{ $_.Id -match '{services}' }}"
         " | ForEach-Object { $_ | Enable-VMIntegrationService }",
-        "Add-ClusterVirtualMachineRole -VMName 'WEB09'",
-        "Get-VM -Name 'WEB09' -ComputerName 'NODE1' | Start-VM",
+        "Add-ClusterVirtualMachineRole -VMId $created.Id -Name 'WEB09'",
+        "Get-VM -Id $created.Id -ComputerName 'NODE1' | Start-VM",
     ]
 
 

@@ -95,8 +95,9 @@ def test_powershell_selects_adapters_by_index_when_names_may_repeat() -> None:
     ]
     assert "Disconnect-VMNetworkAdapter" in SetAdapter(VM, 0, "").statements(cluster)
     assert AddAdapter(VM, "Clients", 7).statements(cluster) == (
-        f"{get} | Add-VMNetworkAdapter -Name 'Network Adapter' -SwitchName 'Clients' -Passthru"
-        " | Set-VMNetworkAdapterVlan -Access -VlanId 7"
+        f"$adapter = {get} | Add-VMNetworkAdapter -Name 'Network Adapter' -Passthru\n"
+        "$adapter | Set-VMNetworkAdapterVlan -Access -VlanId 7\n"
+        "$adapter | Connect-VMNetworkAdapter -SwitchName 'Clients'"
     )
 
 

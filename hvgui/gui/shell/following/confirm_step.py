@@ -10,6 +10,7 @@ from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
@@ -470,7 +471,9 @@ def _has_verdict(brief: Brief, verdict: StatedVerdict) -> bool:
     """Return whether the headline or the row Afterward gives this verdict already."""
     if verdict.sentence in brief.sentence:
         return True
-    # A flaw keeps its whole sentence, because the row has only a few words for it.
+    if any(answer.warns and answer.question is StandingQuestion.FAILOVER for answer in brief.afterward):
+        return True
+    # An old flaw keeps its whole sentence, because the row has only a few words for it.
     is_yes = verdict.value is VerdictValue.YES
     return is_yes and any(answer.sentence == verdict.sentence for answer in brief.afterward)
 
