@@ -24,15 +24,14 @@ from pictures.other_conditions import OtherConditionsScene
 from pictures.overview import OverviewScene
 from pictures.scene import Scene
 from pictures.tour import TourScene
+from pictures.vm_page import VmPageScene
 from pictures.volume import VolumeScene
 from PySide6.QtCore import QEvent, QSettings
 from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cli.window import draw_off_screen
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -57,7 +56,7 @@ def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
 class GuideScene(Scene):
     """The scene from the first page to the result of a migration, followed by Dynamic Memory."""
 
-    PICTURES = ("welcome", "window", "migrating", "result", "memory")
+    PICTURES = ("welcome", "migrating", "result", "memory")
 
     def play(self) -> None:
         """Play the scene and take a picture at each step."""
@@ -76,11 +75,6 @@ class GuideScene(Scene):
         session.set_speed(1.0)
         panes.reveal(vm_ref(_VM))
         self._settle(1500)
-        self._wait(
-            lambda: any(forecast.latest.tone is not Rating.UNKNOWN for forecast in window.findChildren(FailureForecast))
-        )
-        self._settle(300)
-        self._take("window", window)
         self._migrate(session)
         self._take_memory()
 
@@ -192,6 +186,7 @@ class PlanningScene(Scene):
 
 SCENES: tuple[type[Scene], ...] = (
     GuideScene,
+    VmPageScene,
     PlanningScene,
     FailureScene,
     PoolScene,
