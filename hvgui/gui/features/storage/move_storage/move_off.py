@@ -16,6 +16,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     made_up_bytes,
 )
+from hvgui.cluster.rules.storage.volume_space import disks_and_folders
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId, VolumeId
@@ -137,7 +138,8 @@ def _proposed_vms(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], s
         about = tr("{volume} needs {size} more free space.", volume=volume.name, size=format_bytes(wanted_bytes))
     else:
         wanted_bytes = sum(sizes_on(cluster, volume.id).values())
-        about = tr("To empty {volume}, all VMs that fit elsewhere are selected.", volume=volume.name)
+        template = "To empty {volume}, all VMs are selected that fit elsewhere with room to spare."
+        about = tr(template, volume=volume.name)
     proposal = propose_relief(cluster, volume.id, wanted_bytes, MAX_PROPOSED, empties=empties)
     sentences = [about, tr("VMs keep running while their files are copied.")]
     if (proposal.lacking_bytes or empties) and len(proposal.moves) == MAX_PROPOSED:
@@ -179,6 +181,8 @@ def _what_moves(cluster: Cluster, vm: VirtualMachine, volume: Volume) -> str:
     """Return a note on a VM that also has files elsewhere."""
     if only := _leaving_parts(cluster, vm, volume):
         return tr("Only {files}", files=part_names(vm, only)) if len(only) == 1 else tr("Only its files here")
+    if vm.disks and all(file.volume != volume.id for file in disks_and_folders(vm)):
+        return tr("Needs a base image here")
     if any(disk.volume != volume.id for disk in vm.disks):
         return tr("Moves all disks")
     return ""
