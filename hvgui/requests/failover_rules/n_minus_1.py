@@ -490,8 +490,9 @@ class SpareCapacity:
                 mask &= self._hosts_by_volume[disk.volume]
         for image in images_of(cluster, vm):
             mask &= 0 if image.volume is None else self._hosts_by_volume[image.volume]
-        for folder in needed_folders(vm) if vm.folders else ():
-            mask &= 0 if folder.volume is None else self._hosts_by_volume[folder.volume]
+        if vm.folders:
+            for folder in needed_folders(vm):
+                mask &= 0 if folder.volume is None else self._hosts_by_volume[folder.volume]
         return mask
 
     @cached_property

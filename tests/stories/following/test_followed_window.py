@@ -253,8 +253,8 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     monkeypatch.setattr(followed.gate, "send", asked.append)
     prepare = followed.gate.prepare
 
-    def only_preview(*arguments, is_preview=False):
-        return prepare(*arguments, is_preview=True) if is_preview else asked.append(arguments)
+    def only_preview(*arguments, is_preview=False, **options):
+        return prepare(*arguments, is_preview=True, **options) if is_preview else asked.append(arguments)
 
     monkeypatch.setattr(followed.gate, "prepare", only_preview)
     vm = next(vm for vm in followed.cluster.vms.values() if vm.is_running and vm.memory.settings.dynamic)
