@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import FileSystem
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS, by_the_clock
 from hvgui.exchange.building.sample_editions import with_base_image
 from hvgui.exchange.building.samples import (
@@ -107,5 +107,5 @@ def _practice_vm(vm: VirtualMachine, second_of_day: float) -> VirtualMachine:
     )
     memory = replace(vm.memory, regions=regions, cold_zero_share=assumed_cold_zero_share(guest))
     if vm.name == _UNCLUSTERED_VM:
-        vm = replace(vm, highly_available=False)
+        vm = replace(vm, highly_available=False, priority=Priority.MEDIUM)  # That of a new role.
     return replace(vm, load=by_the_clock(vm.load, second_of_day), memory=memory, protection=protection)

@@ -121,6 +121,11 @@ class SimulatedCluster:
             # Steps find an adapter by its ID, so that mustn't change with its MAC address.
             cluster = self.world.cluster
             cluster.put(_with_adapter_ids(cluster.vms[VmId(cluster.last_vm_id)]))
+        if outcome.accepted and isinstance(request, NewVm) and not request.image:
+            # Nothing in an empty VM answers the heartbeat.
+            empty = self.world.cluster.vms[VmId(self.world.cluster.last_vm_id)]
+            guest = replace(empty.guest, integration_components=False, is_system_assumed=True)
+            self.world.cluster.put(replace(empty, guest=guest))
         if outcome.accepted and isinstance(request, AddAdapter):
             self.world.cluster.put(_with_adapter_ids(self.world.cluster.vms[request.vm]))
         if outcome.accepted and isinstance(request, ResetVm):

@@ -21,9 +21,10 @@ _SETTINGS = {
     FactSubject.PROCESSORS: "processors",
     FactSubject.START_ACTION: "start action",
     FactSubject.DISC: "DVD drive",
-    FactSubject.SWITCH: "network",
-    FactSubject.VLAN: "network",
 }
+_OF_KNOWN_ADAPTERS = {FactSubject.SWITCH: "network", FactSubject.VLAN: "network"}
+_WITH_NEW_ADAPTER = {FactSubject.ADAPTER_COUNT: "network"}
+"""The ID of an adapter that the step adds isn't known in advance."""
 _OF_DISKS = (FactSubject.DISK, FactSubject.DISK_SIZE)
 _OF_CHECKPOINTS = (FactSubject.CHECKPOINT, FactSubject.CHECKPOINT_NAME, FactSubject.BASE_CHECKPOINT)
 
@@ -40,13 +41,14 @@ def name_foreign_change(goal: StepGoal, before: Cluster, now: Cluster) -> str:
         was_missed = has_reading_missed(before, topics, old.owner, old.id)
         return not was_missed and not has_reading_missed(now, topics, new.owner, new.id)
 
-    for subject, name in _SETTINGS.items():
+    own_subjects = {fact.subject for fact in goal.facts}
+    of_adapters = _WITH_NEW_ADAPTER if FactSubject.ADAPTER_COUNT in own_subjects else _OF_KNOWN_ADAPTERS
+    for subject, name in (_SETTINGS | of_adapters).items():
         expected = dict(setting_values(subject, before, old))
         expected.update((fact.part, fact.new) for fact in goal.facts if fact.subject is subject)
         expected = {part: value for part, value in expected.items() if value}
         if was_read((subject,)) and expected != setting_values(subject, now, new):
             return name
-    own_subjects = {fact.subject for fact in goal.facts}
     if own_subjects.isdisjoint(_OF_DISKS) and was_read(_OF_DISKS) and _list_disks(old) != _list_disks(new):
         return "disks"
     may_compare = own_subjects.isdisjoint(_OF_CHECKPOINTS) and was_read(_OF_CHECKPOINTS)

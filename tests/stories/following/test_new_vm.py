@@ -2,14 +2,18 @@
 
 import pytest
 from msgspec.structs import replace
+from PySide6.QtWidgets import QPushButton
 
+from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
+from tests.harness.window.user_actions import visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
 pytestmark = pytest.mark.thorough
@@ -50,6 +54,28 @@ def test_vm_arrives_off_and_its_result_offers_connect_and_start(admin):
     assert dialog.buttons.main.text() == "&Start..."
     dialog.buttons.main.click()
     admin.finish(RealStepKind.START)
+    admin.followed.read(120)
+    assert admin.followed.cluster.vms[vm.id].reported.heartbeat is GuestHeartbeat.NO_CONTACT
+
+
+def test_adapter_with_a_vlan_is_added_to_a_vm_that_has_to_be_shut_down_for_it(admin, qtbot):
+    followed = admin.followed
+    vm = followed.vm("WEB01")
+    admin.right_click(vm_ref(vm), "vm.settings")
+    settings = visible_widget(admin.app, SettingsWindow)
+    page = settings.show_page("adapters")
+    page.findChild(QPushButton, "shut down and change").click()
+    page.adds.field.control.click()
+    page.new_switch.field.value = "Client"
+    page.new_vlan.field.control.setValue(30)
+    qtbot.waitUntil(lambda: settings.review.real_step.isVisible() and settings.review.real_step.isEnabled())
+    settings.review.real_step.click()
+    admin.send()
+    for _ in range(200):
+        if followed.bridge.unended_steps():
+            followed.read(5)
+    assert [step.state for step in followed.bridge.steps] == [RealStepState.DONE] * 3, followed.bridge.steps[-1].result
+    assert [adapter.vlan for adapter in followed.cluster.vms[vm].adapters] == [0, 30]
 
 
 def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch):

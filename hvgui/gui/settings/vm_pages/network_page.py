@@ -166,15 +166,21 @@ class AdaptersPage(VmPage):
             tr("its virtual switch"),
             lambda _: "",
         )
+        self.new_vlan = self.setting(
+            number("new adapter vlan", tr("VLA&N"), 0, (0, HIGHEST_VLAN), disabled_reason=not_added),
+            tr("its VLAN"),
+            lambda _: 0,
+            write=str,
+        )
         self.is_legacy = self.setting(
             check_box("new adapter legacy", tr("&Legacy network adapter"), False, disabled_reason=not_added),
             tr("legacy"),
             lambda _: False,
         )
-        return self.adds, self.new_switch, self.is_legacy
+        return self.adds, self.new_switch, self.new_vlan, self.is_legacy
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         for adapter in reversed(self.adapters):
             yield from adapter.requests_for(vm)
         if self.adds.is_changed:
-            yield AddAdapter(vm.id, self.new_switch.of(vm), legacy=self.is_legacy.of(vm))
+            yield AddAdapter(vm.id, self.new_switch.of(vm), self.new_vlan.of(vm), legacy=self.is_legacy.of(vm))

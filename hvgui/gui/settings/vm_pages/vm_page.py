@@ -26,6 +26,8 @@ from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.command_execution import carry_out
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
 _ASIDE_WIDTH = 232
@@ -52,6 +54,13 @@ class VmPage(SettingsPage[VirtualMachine]):
             return ""
         template = "This can't be changed while {vm} is {state}. Shut it down first."
         return tr(template, vm=vm.name, state=label(vm.state))
+
+    def why_refused(self, request: Request) -> str:
+        """A VM that will be shut down for its changes may be running now."""
+        refusals = blockers(request.check(self.cluster))
+        if getattr(request, "vm", None) in self.subject.shut_down_later:
+            refusals = tuple(problem for problem in refusals if problem.code != "vm-not-off")
+        return next(map(str, refusals), "")
 
     def refresh(self) -> None:
         super().refresh()

@@ -98,12 +98,18 @@ class NewVmStep(KindOfNewVmStep[NewVm]):
         cluster = trial.before
         vm = new_machine(cluster, request)
         disk = vm.disks[0]
-        memory = f"{format_bytes(vm.memory.settings.startup_bytes)} of memory"
+        settings = vm.memory.settings
+        memory = f"{format_bytes(settings.startup_bytes)} of memory"
+        if settings.dynamic:
+            memory += f" (dynamic, {format_bytes(settings.least_bytes)} to {format_bytes(settings.most_bytes)})"
         processors = count_of(vm.vcpus, "processor")
+        if vm.processor_compatibility:
+            processors += " in compatibility mode"
         kind = f"an empty disk of {format_bytes(disk.size_bytes)}"
         if disk.parent:
             kind = f"a differencing disk on {disk.parent}"
         sentences = (
+            f"It's of generation {vm.generation}.",
             f"It gets {list_names([memory, processors, kind])}, in the file {disk.path}.",
             _describe_network(cluster, vm),
             f"It boots first from {request.iso}." if request.iso else "",

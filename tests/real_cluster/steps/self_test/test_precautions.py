@@ -173,8 +173,8 @@ def test_permission_only_covers_its_own_vm_and_folder(kind):
     own = OwnVms("D:\\VMs")
     goal = StepGoal(kind, "DESK1", vm="a1", paths=(f"{_FOLDER}\\new",))
     foreign = [replace(goal, vm="b2"), replace(goal, vm="")]
-    if kind is RealStepKind.IMPORT:
-        goal = replace(goal, vm="", name=own.import_name)
+    if kind in (RealStepKind.IMPORT, RealStepKind.NEW_VM):
+        goal = replace(goal, vm="", name=own.import_name if kind is RealStepKind.IMPORT else own.new_name)
         foreign = [replace(goal, name="DEV1"), replace(goal, paths=())]
     elif kind is RealStepKind.COPY:
         goal = replace(goal, vm="", original="a1", name=own.copy_name)
