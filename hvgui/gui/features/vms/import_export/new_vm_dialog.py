@@ -189,7 +189,7 @@ class NewVmJob(RequestJob):
         if not request.then_start:
             yield tr("It will stay off.")
         elif not (request.installed_bytes or request.image or request.existing_disk):
-            yield tr("It will have no guest until you install one.")
+            yield tr("The lab assumes that it has a guest. A real VM needs one installed first.")
         elif counts_clients(self.cluster, (vm.id,)) and vm.clients.connections:
             yield tr("It will serve {count} clients.", count=vm.clients.connections)
         elif counts_clients(self.cluster, (vm.id,)):

@@ -92,12 +92,11 @@ class NewVmForm(JobForm):
         self.targets = TargetList()
         """The list of nodes. It stands in the picture, above the memory of the selected node."""
         # A real VM is of no use without these, and a lab's comes with its guest.
-        for_installing = (self.disc, FieldRow(self.network, self.vlan))
         rare_fields = (
             self.system,
             self.generation,
             self.is_fixed,
-            *(() if self._is_real else for_installing),
+            *(() if self._is_real else (self.disc, self.network, self.vlan)),
             self.compatibility,
             self.then_start,
         )
@@ -108,7 +107,7 @@ class NewVmForm(JobForm):
             FieldRow(self.memory, self.is_dynamic),
             self.start,
             FieldRow(self.disk, self.vcpus),
-            *(for_installing if self._is_real else ()),
+            *((self.disc, FieldRow(self.network, self.vlan)) if self._is_real else ()),
             self.place,
             self.folder,
             self.more,
