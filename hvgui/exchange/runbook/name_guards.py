@@ -12,15 +12,17 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
-from hvgui.exchange.runbook.guards import count_is
+from hvgui.exchange.runbook.guards import count_is, value_is
 from hvgui.exchange.runbook.vm_guards import name_is_free
 from hvgui.requests.core.powershell import (
+    is_2012,
     on_host,
     quoted,
     where_name_is,
 )
 from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.failover.failover_policy import SetGroupSet
+from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.network.adapters import AddAdapter, SetAdapter
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
@@ -52,6 +54,13 @@ def _role_can_be_renamed(request: RenameVm, _cluster: Cluster, vm: VirtualMachin
     name = request.role_after(vm)
     if vm.highly_available and name.casefold() != vm.role_name.casefold():
         yield _role_name_is_free(name)
+
+
+@VM_NEEDS.register(MakeHighlyAvailable)
+def _role_can_be_added(_request: MakeHighlyAvailable, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if is_2012(cluster):
+        yield value_is(f"The clustering of {vm.name}", "$vm.IsClustered", False)
+        yield _role_name_is_free(vm.name)
 
 
 @NEEDS.register(NewVm)

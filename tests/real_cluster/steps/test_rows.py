@@ -46,6 +46,7 @@ WITHOUT_ROLE = {
     # The first VM's role has the name that they all have.
     Kind.CONFIGURE_ROLE: replace(UNCLUSTERED, vms=(replace(UNCLUSTERED.vms[0], role="First"), *UNCLUSTERED.vms[1:])),
 }
+ROWS_OF_HOST = [row for row in ROWS if row.code is not Kind.CONFIGURE_ROLE]
 FINISHED, DENIED = ScriptResult(ScriptEnd.FINISHED), ScriptResult(ScriptEnd.ERROR, "Access is denied.")
 
 
@@ -164,7 +165,7 @@ def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
         trial.carried.send(trial.carried.prepare(trial.request))
         happen(trial)
         step = trial.settle()
-        is_overruled = kind in (*ONE_HARMLESS_COMMAND, Kind.START_ACTION)
+        is_overruled = kind in (*ONE_HARMLESS_COMMAND, *WITHOUT_ROLE)
         expected = cause or (StepCause.CONFIRMED if is_overruled else StepCause.ERROR)
         assert (step.sent.goal.kind, step.end.cause, len(trial.windows.sent)) == (kind, expected, 1), name
         assert step.end.shows_result is (cause is None and not is_overruled), name
@@ -403,7 +404,7 @@ def test_several_checkpoints_are_deleted_with_one_confirmation(begin, order):
 @pytest.mark.parametrize("kind", CASES)
 def test_every_row_runs_on_the_practice_cluster(begin, kind):
     record = practice_record()
-    name = "TEST05" if kind is Kind.START_ACTION else "TEST01"
+    name = "TEST05" if kind in WITHOUT_ROLE else "TEST01"
     trial = begin(kind, record, next(vm.guid for vm in record.vms if vm.name == name))
     trial.carried.send(trial.carried.prepare(trial.request))
     succeed(trial)
@@ -424,7 +425,11 @@ def mocks(tmp_path_factory):
         *(pytest.param(row.code, None, False, id=row.code.value) for row in ROWS),
         *(pytest.param(kind, case, False, id=f"variant: {name}") for name, (kind, case) in VARIANTS.items()),
         # Last, because the mocks are defined anew whenever the release of Windows changes.
-        *(pytest.param(row.code, None, True, id=f"{row.code.value} on a host") for row in ROWS),
+        *(
+            pytest.param(row.code, None, True, id=f"{row.code.value} on a host")
+            for row in ROWS
+            if row.code is not Kind.CONFIGURE_ROLE
+        ),
     ],
 )
 def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind, case, is_host):
