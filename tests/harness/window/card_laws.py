@@ -93,8 +93,9 @@ def _of_row(dialog: JobDialog, brief: Brief) -> Iterator[str]:
         if trouble.code == "will-not-start" and checked:
             yield "a check mark stands under VMs that won't start"
     job = dialog.job
-    # A disk whose formatting is canceled stays attached.
-    has_done_nothing = type(job).__name__ != "AddDiskJob" and all(part.phase is JobPhase.CANCELED for part in job.parts)
+    # A disk whose formatting is canceled stays attached, and a canceled restart still boots its guest anew.
+    leaves_traces = type(job).__name__ in ("AddDiskJob", "MemoryJob")
+    has_done_nothing = not leaves_traces and all(part.phase is JobPhase.CANCELED for part in job.parts)
     if job.phase is JobPhase.CANCELED and has_done_nothing and any(answer.warns for answer in brief.afterward):
         yield "a canceled job warns of what it hasn't done"
 

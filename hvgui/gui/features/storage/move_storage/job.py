@@ -197,6 +197,13 @@ class MoveStorageJob(RequestJob):
         late_bytes = self.memory_bytes_bound_for(place) if self.phase is JobPhase.RUNNING else 0
         return SpaceChange(self.moved.arriving[place], is_booked=is_booked, late_bytes=late_bytes)
 
+    def _lasting_change_of(self, place: StoragePlace) -> SpaceChange:
+        """A file that is there already takes its space twice, but only until the end."""
+        change = self._change_of(place)
+        freed_bytes = 0 if self.phase.is_over else self.moved.replaced[place]
+        added_bytes = change.added_bytes - freed_bytes
+        return SpaceChange(added_bytes, is_booked=change.is_booked, late_bytes=change.late_bytes - freed_bytes)
+
     def promise(self) -> str:
         if self._part_names:
             count = len(self.moves[0].only)
@@ -215,7 +222,7 @@ class MoveStorageJob(RequestJob):
         has_assumed_memory = not vms_with_stand_in(self.cluster, Input.VM_MEMORY).isdisjoint(self._moved_vms)
         is_assumed = self._has_assumed_file or (has_assumed_memory and bool(self.moved.memory.total()))
         for place in self.targets[:1]:
-            yield from space_figures(self.cluster, place, self._change_of(place), is_assumed=is_assumed)
+            yield from space_figures(self.cluster, place, self._lasting_change_of(place), is_assumed=is_assumed)
 
     def notes(self) -> tuple[str, ...]:
         return self._notes if len(self.moves) == 1 else ()
