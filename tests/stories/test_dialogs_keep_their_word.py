@@ -53,8 +53,9 @@ _CODES_OF_NAMES = {"name", "name-taken", "file-exists", "twice"}
 class _User:
     """Operates the dialogs of one lab."""
 
-    def __init__(self, qtbot: QtBot, app: Application) -> None:
+    def __init__(self, qtbot: QtBot, app: Application, edit_odds: float) -> None:
         self._qtbot = qtbot
+        self._edit_odds = edit_odds
         self._app = app
         self.sent_count = 0
 
@@ -64,7 +65,7 @@ class _User:
             dialog = self._open(command, vm_counts, dice)
             if dialog is None:
                 continue
-            entered = fill_at_random(dialog, dice)
+            entered = fill_at_random(dialog, dice, self._edit_odds)
             self._wait_for_answer(dialog)
             card = f"{dialog.windowTitle()}, with {entered}: {dialog.answer.text} {dialog.answer.brief.afterward_text}"
             faults = []
@@ -148,7 +149,9 @@ class _User:
 def test_dialogs_do_what_they_have_promised_in_a_tight_lab(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], seed: int
 ) -> None:
-    user = _User(qtbot, furnished(tight_lab(Random(seed)).world.cluster.record()))
+    # In every seventh lab, the user changes every input, so that even a few labs notice one that is ignored.
+    edit_odds = 1.0 if seed % 7 == 1 else 0.6
+    user = _User(qtbot, furnished(tight_lab(Random(seed)).world.cluster.record()), edit_odds)
     faults = []
     for number, (command, vm_counts) in enumerate(Random(seed).sample(_JOBS, len(_JOBS))):
         faults += user.try_job(command, vm_counts, Random(f"{seed} {number}"))

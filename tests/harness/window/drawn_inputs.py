@@ -25,7 +25,6 @@ _SIZES_GB = {
     "minimum": (1, 2),
     "maximum": (12, 16, 24),
 }
-_USUAL_ODDS = 0.6
 _ODDS = {
     # Another value would mostly be refused, so that the job would seldom be sent.
     **dict.fromkeys(("disk source", "disk slot", "shared disk", "new vm source", "new vm generation"), 0.1),
@@ -35,15 +34,15 @@ _NOT_OF_THE_JOB = ("shown vm", "demand pattern")
 """These only choose what is shown, or change the lab at once."""
 
 
-def fill_at_random(dialog: JobDialog, dice: Random) -> dict[str, Any]:
-    """Give some of the usable inputs other values. Return those values by the names of their inputs."""
+def fill_at_random(dialog: JobDialog, dice: Random, usual_odds: float) -> dict[str, Any]:
+    """Give each usable input another value, with these odds. Return those values by the names of their inputs."""
     for section in dialog.findChildren(Section):
         section.set_open(True)
-    entered = _fill_inputs(dialog, dice)
+    entered = _fill_inputs(dialog, dice, usual_odds)
     another_disk = dialog.findChild(QAbstractButton, "another disk")
     for _ in range(0 if another_disk is None else dice.choice((0, 1, 2, 2))):
         another_disk.click()
-        entered |= _fill_inputs(dialog, dice)
+        entered |= _fill_inputs(dialog, dice, usual_odds)
     return entered
 
 
@@ -66,13 +65,13 @@ def _can_be_drawn(found: FormInput) -> bool:
     return is_known_kind and found.name not in _NOT_OF_THE_JOB
 
 
-def _fill_inputs(dialog: JobDialog, dice: Random) -> dict[str, Any]:
+def _fill_inputs(dialog: JobDialog, dice: Random, usual_odds: float) -> dict[str, Any]:
     # Each input has dice of its own, so that a new field in a form leaves the cases of the others as they are.
     seed = dice.random()
     entered = {}
     for found in inputs_of(dialog):
         own_dice = Random(f"{seed} {found.name}")
-        if found.is_usable and _can_be_drawn(found) and own_dice.random() < _ODDS.get(found.name, _USUAL_ODDS):
+        if found.is_usable and _can_be_drawn(found) and own_dice.random() < _ODDS.get(found.name, usual_odds):
             _enter(found, own_dice)
             finish_deferred_work()
             entered[_name_of(found)] = found.read()
