@@ -425,11 +425,7 @@ def mocks(tmp_path_factory):
         *(pytest.param(row.code, None, False, id=row.code.value) for row in ROWS),
         *(pytest.param(kind, case, False, id=f"variant: {name}") for name, (kind, case) in VARIANTS.items()),
         # Last, because the mocks are defined anew whenever the release of Windows changes.
-        *(
-            pytest.param(row.code, None, True, id=f"{row.code.value} on a host")
-            for row in ROWS
-            if row.code is not Kind.CONFIGURE_ROLE
-        ),
+        *(pytest.param(row.code, None, True, id=f"{row.code.value} on a host") for row in ROWS_OF_HOST),
     ],
 )
 def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind, case, is_host):
