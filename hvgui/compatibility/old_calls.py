@@ -304,6 +304,13 @@ def _space(name: str) -> Any:
     return now(f"cluster.rules.storage.volume_space:{name}")
 
 
+def _get_new_vm(cluster: Any, node: Any, name: str) -> str:
+    host = now("requests.core.powershell:on_host")(cluster, node)
+    if set(name) & set("*?[]`"):
+        return f"Get-VM {host} | {now('requests.core.powershell:where_name_is')(name)}"
+    return f"Get-VM -Name {now('requests.core.powershell:quoted')(name)} {host}"
+
+
 def _place_of(cluster: Any, disk: Any) -> tuple[str, int, int] | None:
     place = _space("StoragePlace").of(cluster, disk)
     if place.is_local:
@@ -351,11 +358,13 @@ CALLS: dict[str, Callable[..., Any]] = {
     "requests.checks.new_vm_checks:needs_of": _needs_of,
     "requests.checks.new_vm_checks:room_problems": _room_problems,
     "requests.checks.storage_checks:place_of": _place_of,
+    "requests.core.powershell:get_new_vm": _get_new_vm,
     "requests.disk_plan:free_bytes": _free_bytes,
     "requests.disk_plan:growth_ahead_bytes": _growth_ahead_bytes,
     "requests.machine_checks:growth_of": _growth_of,
     "requests.machine_checks:needs_of": _needs_of,
     "requests.machine_checks:room_problems": _room_problems,
+    "requests.powershell:get_new_vm": _get_new_vm,
     "requests.snapshots:place_of": _place_of,
     "requests.storage_room:place_of": _place_of,
     "exchange.inventory_vm_settings:dvd_of": _dvd_of,

@@ -120,8 +120,9 @@ def test_harm_to_many_vms_leads_and_is_counted_in_view(
     question.review.skips_refused = True
     question.open()
     brief = question.answer.brief
-    assert "will lose data" in brief.sentence
-    assert brief.remarks[1].text == f"There are {running_count - 2} more like these."
+    assert "the last domain controllers" in brief.sentence
+    assert "will lose data" in brief.remarks[0].text
+    assert brief.remarks[1].text == f"There are {running_count - 1} more like these."
     question.reject()
 
 

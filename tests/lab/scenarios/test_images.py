@@ -68,7 +68,7 @@ def test_starting_a_vm_whose_disk_is_an_image_is_a_warning(tmp_path: Path, image
     cluster = Cluster(read(tmp_path, CLASSROOM.replace('image = "Gold"', f'image = "{image}"')).record)
     start = StartVm(next(vm.id for vm in cluster.vms.values() if vm.name == "MASTER"))
     assert start.refusals(cluster) == ()
-    assert [problem.code for problem in start.check(cluster)] == ["writes-to-parent"] * warns
+    assert [problem.code for problem in start.check(cluster)] == ["image-in-use", "writes-to-parent"] * warns
 
 
 @pytest.mark.parametrize(
