@@ -152,9 +152,12 @@ def _sum_of_peaks(demands: Sequence[_Demand]) -> float:
 def _sum_of_weeks(demands: Sequence[_Demand]) -> Course:
     if not demands:
         return np.zeros(len(MOMENTS_SECONDS))
-    weeks = np.array([course_of(demand.curve) for demand in demands])
-    np.minimum(weeks, np.array([[demand.max_value] for demand in demands]), out=weeks)
-    shares = np.array([demand.shares for demand in demands])
+    # Many guests have the same curve, and a week for each of thousands takes long.
+    rows: dict[tuple[LoadCurve, float], int] = {}
+    row_of_each = [rows.setdefault((demand.curve, demand.max_value), len(rows)) for demand in demands]
+    weeks = np.array([np.minimum(course_of(curve), max_value) for curve, max_value in rows])
+    shares = np.zeros((len(rows), len(demands[0].shares)))
+    np.add.at(shares, row_of_each, [demand.shares for demand in demands])
     highest: Course = (shares.T @ weeks).max(axis=0)
     return highest
 

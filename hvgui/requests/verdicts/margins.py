@@ -145,9 +145,11 @@ class Margins:
 
     def seems_harmless(self, margin: FailureMargin) -> bool:
         """Return whether a failure has no price, as far as that can be told without placing each of its VMs."""
+        if self._verdicts_with_prices.is_unsettled:
+            return False
         estimates = copy(self._verdicts_with_prices)
         estimates.max_placed_for_price = 0
-        return not estimates.is_unsettled and not estimates.of(margin.verdict.failure, margin.loss).reasons
+        return not estimates.of(margin.verdict.failure, margin.loss).reasons
 
     @cached_property
     def _verdicts(self) -> FailureVerdicts:
