@@ -20,7 +20,7 @@ def is_imported(cluster: Cluster) -> bool:
     """
     if cluster.gaps.is_recorded or cluster.collected or cluster.readings.by_date:
         return True
-    return bool(cluster.sources.origins) and cluster.sources.is_recorded
+    return cluster.sources.is_recorded
 
 
 def dvd_slots_of(vm: VirtualMachine) -> tuple[Slot, ...]:
