@@ -5,10 +5,12 @@ from __future__ import annotations
 from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import InputSources
 from hvgui.cluster.records.storage import Controller, Slot
 from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
 
+_NO_SOURCES = InputSources()
 _IDE_DVD_SLOTS = ((Controller.IDE, 1, 0), (Controller.IDE, 1, 1), (Controller.IDE, 0, 1))
 _SCSI_DVD_SLOTS = tuple((Controller.SCSI, 0, location) for location in range(1, 64))
 
@@ -20,7 +22,8 @@ def is_imported(cluster: Cluster) -> bool:
     """
     if cluster.gaps.is_recorded or cluster.collected or cluster.readings.by_date:
         return True
-    return cluster.sources.is_recorded
+    # The engine asks many times a second, and comparing is quicker than asking.
+    return cluster.sources != _NO_SOURCES and cluster.sources.is_recorded
 
 
 def dvd_slots_of(vm: VirtualMachine) -> tuple[Slot, ...]:
