@@ -17,9 +17,11 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.allowed import objections
+from hvgui.real_cluster.steps.kinds.creating import list_missing_parts
+from hvgui.real_cluster.steps.kinds.importing import find_new_vm
 from hvgui.real_cluster.steps.step_process import script_result
 from hvgui.real_cluster.steps.unfinished_vms import find_unfinished_vm
-from hvgui.requests.vms.create_and_delete import NewVm
+from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 from tests.harness.inventories.one_host import host_record, server
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.mock_state import state_of
@@ -157,6 +159,23 @@ def test_no_command_after_new_vm_finds_the_vm_by_its_name(connect):
     assert "-BootOrder (@($vm | Get-VMDvdDrive) + " in "\n".join(proposal.step.run)
 
 
+def test_vm_of_the_same_name_is_not_the_new_one_when_its_disk_is_elsewhere(connect):
+    carried = connect(twin_record())
+    request = wish(carried.cluster)
+    goal = carried.prepare(request, {}).goal
+    new = new_machine(carried.cluster, request)
+    namesake = replace(new, disks=(replace(new.disks[0], path="E:\\Other\\disk.vhdx"),))
+    assert find_new_vm(goal, [namesake, new]) is new
+
+
+def test_processor_settings_are_missing_when_only_compatibility_is(connect):
+    carried = connect(twin_record())
+    request = wish(carried.cluster, vcpus=1)
+    goal = carried.prepare(request, {}).goal
+    vm = new_machine(carried.cluster, replace(request, processor_compatibility=False))
+    assert [part.name for part in list_missing_parts(goal, vm)] == ["its processor settings"]
+
+
 @pytest.mark.parametrize("changes", [{"then_start": True}, {"size_bytes": 0}])
 def test_vm_that_starts_or_has_no_disk_stays_a_runbook(changes):
     cluster = Cluster(twin_record())
@@ -172,6 +191,16 @@ def test_script_makes_the_vm_and_never_a_second_one(connect, mocks):
     results = []
     carried.windows.run_script(results.append)
     assert (results[0].end.value, len(carried.windows.vms), tuple(carried.windows.commands)) == ("refused", 1, COMMANDS)
+
+
+@needs_powershell
+@pytest.mark.thorough
+def test_second_try_sends_nothing_when_the_first_has_left_its_disk(connect, mocks):
+    carried = connect(twin_record(), mocks, fails="New-VM")
+    assert create(carried).state is RealStepState.FAILED
+    results = []
+    carried.windows.run_script(results.append)
+    assert (results[0].end.value, carried.windows.commands) == ("refused", ["New-VHD", "New-VM"])
 
 
 STOPS = {
@@ -208,6 +237,8 @@ def test_report_of_a_stopped_script_agrees_with_the_mock_and_its_offer_finishes_
     done_count = len(windows.commands) - ("fails" in STOPS[stop])
     missing = ALL_PARTS[min(done_count - 2, len(ALL_PARTS) - 1) :]
     assert [part.name for part in unfinished.missing] == missing
+    # Only an error of the last command proves that the boot order was set.
+    assert ("boot order" in unfinished.advice) == (stop != f"{COMMANDS[-1]} fails")
 
     carried.send(carried.prepare(unfinished.requests, {}))
     assert carried.finish().state is RealStepState.DONE

@@ -78,12 +78,11 @@ def test_adapter_with_a_vlan_is_added_to_a_vm_that_has_to_be_shut_down_for_it(ad
     assert [adapter.vlan for adapter in followed.cluster.vms[vm].adapters] == [0, 30]
 
 
-def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch):
-    followed = admin.followed
+def create_halfway(admin, monkeypatch, **left_out):
     send = PracticeSender.send
 
     def stop_halfway(sender, proposal, record, on_result):
-        half = replace(proposal, request=replace(proposal.request, vcpus=1, processor_compatibility=False))
+        half = replace(proposal, request=replace(proposal.request, **left_out))
         send(sender, half, record, lambda _: on_result(ScriptResult(ScriptEnd.ERROR, "Access is denied.")))
 
     dialog = fill_in(admin)
@@ -92,7 +91,12 @@ def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch)
         patched.setattr(PracticeSender, "send", stop_halfway)
         admin.send()
     assert admin.settle().state is RealStepState.FAILED
-    dialog.close()
+    return dialog
+
+
+def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch):
+    followed = admin.followed
+    create_halfway(admin, monkeypatch, vcpus=1, processor_compatibility=False).close()
     (row,) = followed.controls.failures.rows
     assert row.sentences.text().startswith("NEW1 was created without its processor settings.")
     assert row.start_button.text() == "Finish NEW1..."
@@ -101,6 +105,18 @@ def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch)
     admin.finish(RealStepKind.PROCESSORS)
     followed.read(5)
     assert not any(step.has_open_failure for step in followed.bridge.steps)
+
+
+def test_finish_adds_every_part_when_several_are_missing(admin, monkeypatch):
+    followed = admin.followed
+    create_halfway(admin, monkeypatch, vlan=0, iso="").close()
+    (row,) = followed.controls.failures.rows
+
+    row.start_button.click()
+    admin.send()
+    followed.read(60)
+    vm = followed.cluster.vms[followed.vm("NEW1")]
+    assert (vm.adapters[0].vlan, [disc.path for disc in vm.discs]) == (12, [ISO])
 
 
 def test_configure_role_is_in_the_menu_of_a_vm_without_one(admin):
