@@ -71,7 +71,7 @@ class ComparedVm(NamedTuple):
 
 def find_changes(compared: ComparedVm, *, returns_to_checkpoint: bool = False) -> list[VmChange]:
     """Return a rated row for each value that differs."""
-    changes = _compare_values(compared)
+    changes = _compare_values(compared, returns_to_checkpoint=returns_to_checkpoint)
     return [_rate_change(change, compared, returns_to_checkpoint=returns_to_checkpoint) for change in changes]
 
 
@@ -98,7 +98,7 @@ def _order_of(change: VmChange) -> tuple[int, int]:
 # What the records show
 
 
-def _compare_values(compared: ComparedVm) -> Iterator[VmChange]:
+def _compare_values(compared: ComparedVm, *, returns_to_checkpoint: bool) -> Iterator[VmChange]:
     old_values = {value.key: value for value in list_vm_values(compared.before, compared.old_vm)}
     new_values = {value.key: value for value in list_vm_values(compared.after, compared.new_vm)}
     for key, old in old_values.items():
@@ -113,12 +113,19 @@ def _compare_values(compared: ComparedVm) -> Iterator[VmChange]:
             yield VmChange(old.subject, old.title, old.full_text, new.full_text, part_id=old.part_id)
     for key, new in new_values.items():
         if key not in old_values and new.subject is not ChangeSubject.ADAPTER_OPTIONS:
-            title = _TITLES_OF_NEW_PARTS.get(new.subject, new.title)
+            title = _title_of_new_part(new, returns_to_checkpoint=returns_to_checkpoint)
             is_unread = new.subject is ChangeSubject.NETWORK and _has_missed(Topic.VM_ADAPTERS, compared)
             now = "Not read" if is_unread else "None"
             # A new checkpoint's number depends on the simulation.
             part_id = "" if new.subject in _TITLES_OF_NEW_PARTS else new.part_id
             yield VmChange(new.subject, title, now, new.full_text or new.text, part_id=part_id)
+
+
+def _title_of_new_part(new: VmValue, *, returns_to_checkpoint: bool) -> str:
+    if new.subject is ChangeSubject.NETWORK and not returns_to_checkpoint:
+        # Its MAC address is the rehearsal's own, and Hyper-V will assign another.
+        return "New network adapter"
+    return _TITLES_OF_NEW_PARTS.get(new.subject, new.title)
 
 
 def _describe_removal(old: VmValue) -> VmChange:

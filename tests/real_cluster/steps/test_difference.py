@@ -18,6 +18,7 @@ from hvgui.real_cluster.steps.allowed import shut_down_and_change
 from hvgui.real_cluster.steps.difference.changes import RehearsedStep, find_differences
 from hvgui.real_cluster.steps.difference.duration import StepDuration
 from hvgui.real_cluster.steps.stale_forecasts import is_no_worse
+from hvgui.requests.difference.changes import ComparedVm, find_changes
 from hvgui.requests.difference.vm_values import ChangeSubject as Subject
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, TurnOffVm
@@ -233,3 +234,14 @@ def test_apply_never_advises_to_attach_a_file_of_a_checkpoint(takes_first):
     (detached,) = (problem for problem in request.check(cluster) if problem.code == "loose-disks")
     assert "apply" in detached.remedy
     assert "snapshot" not in request.title(cluster) + detached.remedy
+
+
+@pytest.mark.parametrize(
+    ("returns_to_checkpoint", "title"), [(False, "New network adapter"), (True, "Network of adapter 00-15-5D-00-00-99")]
+)
+def test_added_adapter_is_only_named_by_its_mac_address_when_a_checkpoint_has_it(returns_to_checkpoint, title):
+    cluster = Cluster(small_record())
+    old = cluster.vms[0]
+    new = replace(old, adapters=(*old.adapters, replace(old.adapters[0], mac="00-15-5D-00-00-99", real_id="")))
+    changes = find_changes(ComparedVm(cluster, old, cluster, new), returns_to_checkpoint=returns_to_checkpoint)
+    assert [change.title for change in changes] == [title]
