@@ -15,6 +15,7 @@ from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.requests.core.request import Request
 
 _UNREAD_SETTINGS = "Polls don't show its boot order and Secure Boot, so check those in Hyper-V Manager."
+_UNREAD_BOOT_ORDER = "Polls don't show its boot order, so check that in Hyper-V Manager."
 _LAST_COMMAND = "AddClusterVirtualMachineRole"
 _MAX_PARTS = 5
 
@@ -37,7 +38,10 @@ class UnfinishedVm(NamedTuple):
     @property
     def advice(self) -> str:
         """What only a person can do."""
-        return _UNREAD_SETTINGS if self.may_lack_more else ""
+        if not self.may_lack_more:
+            return ""
+        has_secure_boot = self.vm.generation == 2
+        return _UNREAD_SETTINGS if has_secure_boot else _UNREAD_BOOT_ORDER
 
     @property
     def requests(self) -> tuple[Request, ...]:

@@ -20,7 +20,7 @@ from hvgui.real_cluster.steps.allowed import objections
 from hvgui.real_cluster.steps.kinds.creating import list_missing_parts
 from hvgui.real_cluster.steps.kinds.importing import find_new_vm
 from hvgui.real_cluster.steps.step_process import script_result
-from hvgui.real_cluster.steps.unfinished_vms import find_unfinished_vm
+from hvgui.real_cluster.steps.unfinished_vms import UnfinishedVm, find_unfinished_vm
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 from tests.harness.inventories.one_host import host_record, server
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
@@ -174,6 +174,15 @@ def test_processor_settings_are_missing_when_only_compatibility_is(connect):
     goal = carried.prepare(request, {}).goal
     vm = new_machine(carried.cluster, replace(request, processor_compatibility=False))
     assert [part.name for part in list_missing_parts(goal, vm)] == ["its processor settings"]
+
+
+@pytest.mark.parametrize("generation", [1, 2])
+def test_advice_names_secure_boot_only_when_the_generation_has_it(generation):
+    cluster = Cluster(twin_record())
+    vm = new_machine(cluster, wish(cluster, generation=generation))
+    advice = UnfinishedVm(vm, (), may_lack_more=True).advice
+    assert "boot order" in advice
+    assert ("Secure Boot" in advice) == (generation == 2)
 
 
 @pytest.mark.parametrize("changes", [{"then_start": True}, {"size_bytes": 0}])
