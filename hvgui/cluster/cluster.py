@@ -1070,6 +1070,8 @@ class StorageIndex:
         """Update `children` for a changed VM. Return whether it has gained or lost a path."""
         old_paths = _outside_parents(before)
         new_paths = _outside_parents(after)
+        if old_paths == new_paths:
+            return False
         has_other_paths = False
         if before is not None:
             for path in old_paths - new_paths:

@@ -350,6 +350,9 @@ class CurveKind(enum.Enum):
     RECORDED = "recorded"
 
 
+_SWINGING_KINDS = (CurveKind.DAILY, CurveKind.RAMP)
+
+
 class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache_hash=True):
     """One kind of load over time, as a share of the virtual processors or memory, in IOPS or in bytes/s.
 
@@ -374,16 +377,16 @@ class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache
         """Return the average load."""
         if self.recorded and self.kind is CurveKind.RECORDED:
             return sum(self.recorded) / len(self.recorded)
-        if self.kind is CurveKind.BURSTY:
+        if self.swing and self.kind is CurveKind.BURSTY:
             return self.level + self.swing * self.burst_share
         return self.level
 
     @property
     def busiest(self) -> float:
         """Return the load in the busiest hour. Bursts count with their average: guests don't all burst at once."""
-        if self.kind is CurveKind.RECORDED and self.recorded:
+        if self.recorded and self.kind is CurveKind.RECORDED:
             return max(self.recorded)
-        if self.kind in (CurveKind.DAILY, CurveKind.RAMP):
+        if self.kind in _SWINGING_KINDS:
             return self.level + abs(self.swing)
         return self.usual
 

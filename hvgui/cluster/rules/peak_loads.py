@@ -8,7 +8,7 @@ from __future__ import annotations
 import dataclasses
 import math
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
@@ -237,8 +237,8 @@ class SanFinder:
         self._of_volumes = {volume: san_of(cluster, StoragePlace(volume)) for volume in cluster.volumes}
         self._of_luns = {lun.id: lun.san for lun in cluster.luns.values()}
 
-    def shares_of(self, vm: VirtualMachine) -> Iterator[tuple[SanId, float]]:
-        """Yield each SAN with its share of a guest's operations. As in the engine, each disk in use gets the same."""
+    def shares_of(self, vm: VirtualMachine) -> list[tuple[SanId, float]]:
+        """Return each SAN with its share of a guest's operations. As in the engine, each disk in use gets the same."""
         sans = []
         for disk in disks_in_use(vm.disks):
             if disk.volume is not None:
@@ -246,10 +246,8 @@ class SanFinder:
             else:
                 sans.append(None if disk.lun is None else self._of_luns.get(disk.lun))
         if len(set(sans)) == 1:  # Most VMs are like that, and counting would take longer than all the rest.
-            counts: Iterable[tuple[SanId | None, int]] = ((sans[0], len(sans)),)
-        else:
-            counts = Counter(sans).items()
-        yield from ((san, count / len(sans)) for san, count in counts if san is not None)
+            return [] if sans[0] is None else [(sans[0], 1.0)]
+        return [(san, count / len(sans)) for san, count in Counter(sans).items() if san is not None]
 
 
 def _is_speed_known(cluster: Cluster, san: SanId) -> bool:

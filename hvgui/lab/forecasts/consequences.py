@@ -42,14 +42,26 @@ def consequences(
     *,
     failures: bool = True,
     verdicts: FailureVerdicts | None = None,
+    earlier_verdicts: FailureVerdicts | None = None,
 ) -> Assessment:
     """Return what is worse in a simulation that has run ahead.
 
     `ended`: the tasks whose lost clients are reported. `failures`: whether to check N-1 capacity, which needs a
-    simulation with all VMs. `verdicts`: those on the present state of `after`, if the caller keeps them.
+    simulation with all VMs. `verdicts` and `earlier_verdicts`: those on the present state of `after` and on `before`,
+    if the caller keeps them.
     """
-    before = with_vms_already_lost(before, after.cluster)
-    worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures, verdicts=verdicts)
+    corrected = with_vms_already_lost(before, after.cluster)
+    if corrected is not before:
+        before = corrected
+        earlier_verdicts = None
+    worsening = worsened(
+        before,
+        after.cluster,
+        node_cpu_shares(after),
+        failures=failures,
+        verdicts=verdicts,
+        earlier_verdicts=earlier_verdicts,
+    )
     if _only_echoes_a_start(worsening, before, after.cluster):
         worsening = replace(worsening, statements=worsening.without(Aspect.N_MINUS_1).statements)
     return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))

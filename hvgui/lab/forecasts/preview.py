@@ -201,6 +201,7 @@ class _SampledMoment:
     def __init__(self, world: World) -> None:
         self._world = world
         self._columns: dict[str, Column] = {}
+        self._disk_rates: dict[VmId, dict[Slot, float]] = {}
 
     @cached_property
     def sample(self) -> MetricsSample:
@@ -215,6 +216,11 @@ class _SampledMoment:
         if self.storage.disks is None:
             raise AssertionError("a simulated second without disk activity")
         return self.storage.disks
+
+    def disk_rates_of(self, vm: VmId) -> Mapping[Slot, float]:
+        if vm not in self._disk_rates:
+            self._disk_rates[vm] = self.disks.of_guest(vm)
+        return self._disk_rates[vm]
 
     def column(self, name: str) -> Column:
         if name in _SINGLE_COLUMNS:
@@ -327,7 +333,7 @@ class _Recording(Recorder):
         if isinstance(metric, CheckpointBytes):
             return metric.value_in(world.cluster)
         if isinstance(metric, DiskMetric):
-            return metric.value_in(moment.disks.of_guest(metric.vm))
+            return metric.value_in(moment.disk_rates_of(metric.vm))
         column_name, row = metric
         column = moment.column(column_name)
         return float(column[row]) if row < len(column) else 0.0

@@ -109,7 +109,7 @@ def needs_key(vm: VirtualMachine) -> Hashable:
     """Return all that these checks read of a clustered VM, so that VMs with equal keys can share their answers."""
     if not has_needs(vm):
         return None
-    file_nodes = frozenset(file.node for file in binding_files(vm))
+    file_nodes = frozenset(file.node for file in binding_files(vm)) if vm.local_files else None
     device_node = vm.owner if vm.devices else None
     return file_nodes or None, vm.tpm_guardians, vm.virtual_sans, vm.devices, device_node
 

@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import copy
 from functools import cached_property, lru_cache
 from math import ceil
+from operator import attrgetter
 from typing import NamedTuple
 
 import numpy as np
@@ -31,6 +32,8 @@ _CACHED_CURVES_PER_VM = 6
 _SURE_SHARE = 1.0 - 1e-9
 """A load below this share of a capacity stays below it, however its sum is rounded."""
 _WEEK_SECONDS = WEEK_HOURS * HOUR_SECONDS
+_SOURCE_OF_DEMAND = attrgetter("highly_available", "load", "scheduling", "vcpus", "memory.settings")
+"""All that `demand_on` reads of a running VM."""
 
 
 class _Demand(NamedTuple):
@@ -74,11 +77,21 @@ class UsualPeak:
         vars(changed).pop("_host_demands", None)
         return changed
 
+    def borrow_demands(self, other: UsualPeak) -> None:
+        """Take over the sums that are known of another cluster, for the nodes whose VMs want the same in both."""
+        if other._hours != self._hours:
+            return
+        for node, demand in other._demands.items():
+            if _want_the_same(self._running_on(node), other._running_on(node)):
+                self._demands[node] = demand
+
+    def _running_on(self, node: NodeId) -> list[VirtualMachine]:
+        return [vm for vm in self._cluster.vms_owned_by(node) if vm.assigned_bytes]
+
     def demand_on(self, node: NodeId) -> _Demand:
         """Return what the running VMs of a node want."""
         if node not in self._demands:
-            cluster = self._cluster
-            running = [vm for vm in cluster.vms_owned_by(node) if vm.assigned_bytes]
+            running = self._running_on(node)
             clustered = self.wanted([vm for vm in running if vm.highly_available])
             unclustered = [vm for vm in running if not vm.highly_available]
             total = clustered
@@ -229,6 +242,14 @@ class UsualPeak:
         if self._is_one_hour or by_hour.min() == by_hour.max():
             return replace(reason, is_of_one_hour=self._is_one_hour)
         return replace(reason, peak_ns=nanoseconds(int(by_hour.argmax()) * HOUR_SECONDS))
+
+
+def _want_the_same(vms: Sequence[VirtualMachine], others: Sequence[VirtualMachine]) -> bool:
+    """The order counts too, because it decides how their sum is rounded."""
+    if len(vms) != len(others):
+        return False
+    changed = [(vm, other) for vm, other in zip(vms, others, strict=True) if vm is not other]
+    return all(_SOURCE_OF_DEMAND(vm) == _SOURCE_OF_DEMAND(other) for vm, other in changed)
 
 
 def _column(values: Sequence[float]) -> NDArray[np.float64]:

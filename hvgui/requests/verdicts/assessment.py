@@ -173,17 +173,25 @@ def worsened(
     *,
     failures: bool = True,
     verdicts: FailureVerdicts | None = None,
+    earlier_verdicts: FailureVerdicts | None = None,
 ) -> Assessment:
     """Return the assessment of `after` with only the problems that are new or worse.
 
     `cpu_shares`: those of `after`. Processors only count where a node has a higher load, because loads also vary on
-    their own. `verdicts` is as in `assess`.
+    their own. `verdicts` and `earlier_verdicts`: those on `after` and on `before`, if the caller keeps them.
     """
     now = assess(after, cpu_shares, failures=failures, verdicts=verdicts)
-    return only_worse(now, before, after, failures=failures)
+    return only_worse(now, before, after, failures=failures, earlier_verdicts=earlier_verdicts)
 
 
-def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bool) -> Assessment:
+def only_worse(
+    now: Assessment,
+    before: Cluster,
+    after: Cluster,
+    *,
+    failures: bool,
+    earlier_verdicts: FailureVerdicts | None = None,
+) -> Assessment:
     """Return what `worsened` does, for a caller that already has `now`, the assessment of `after`."""
     if failures and now.n_minus_1 == "unknown" and not after.is_standalone:
         now = replace(now, not_checked=(*now.not_checked, "N-1 capacity, which is unknown"))
@@ -201,7 +209,7 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
         usual_after = usual_cpu_shares(after)
     known = {
         (statement.aspect, statement.subject): statement
-        for statement in assess(before, usual, failures=needs_failures).troubles
+        for statement in assess(before, usual, failures=needs_failures, verdicts=earlier_verdicts).troubles
     }
 
     def is_worse(statement: Statement) -> bool:

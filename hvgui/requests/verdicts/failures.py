@@ -106,6 +106,10 @@ class FailureVerdicts:
         changed.is_unsettled = self.is_unsettled
         return changed
 
+    def has_judged(self, cluster: Cluster) -> bool:
+        """Return whether these are the verdicts on that very cluster, and some have been worked out already."""
+        return self.spare.before_tasks is cluster and bool(self._judged)
+
     @cached_property
     def is_unsettled(self) -> bool:
         """Return whether the cluster is still reacting to an earlier failure."""

@@ -72,10 +72,13 @@ class FailureMargin(NamedTuple):
 class Margins:
     """The margins of one state of a cluster, which must not change meanwhile."""
 
-    def __init__(self, cluster: Cluster, verdicts: FailureVerdicts | None = None) -> None:
-        """`verdicts`: those of the same state, if the caller has them."""
+    def __init__(
+        self, cluster: Cluster, verdicts: FailureVerdicts | None = None, *, similar: Margins | None = None
+    ) -> None:
+        """`verdicts`: those of the same state, if the caller has them. `similar` saves adding up the same loads."""
         self.cluster = cluster
         self._given_verdicts = verdicts
+        self._similar = similar
         self._failures: dict[StandingQuestion, dict[Hashable, FailureMargin]] = {}
         self._prices: dict[Failure, FailureVerdict] = {}
         self._memory: dict[NodeId, PeakMemory | None] = {}
@@ -155,12 +158,15 @@ class Margins:
     def _verdicts(self) -> FailureVerdicts:
         """A VM that waits for a node leaves every verdict unknown. It mustn't hide the VMs that would join it."""
         waiting = [vm for vm in self.cluster.vms.values() if vm.is_awaited and vm.task is None]
-        if not waiting:
-            return self._given_verdicts or FailureVerdicts(self.cluster, with_prices=False)
-        settled = self.cluster.fork()
+        if not waiting and self._given_verdicts is not None:
+            return self._given_verdicts
+        settled = self.cluster.fork() if waiting else self.cluster
         for vm in waiting:
             settled.put(replace(vm, state=VmState.OFF, assigned_bytes=0, starts_again=False))
-        return FailureVerdicts(settled, with_prices=False)
+        verdicts = FailureVerdicts(settled, with_prices=False)
+        if self._similar is not None:
+            verdicts.peak.borrow_demands(self._similar._verdicts.peak)
+        return verdicts
 
     @cached_property
     def _verdicts_with_prices(self) -> FailureVerdicts:

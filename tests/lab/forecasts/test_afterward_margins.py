@@ -18,6 +18,7 @@ from hvgui.lab.forecasts import earlier_work
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.checks.volume_choice import volume_options, with_storage_loads
+from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.verdicts import margins
 from hvgui.requests.verdicts.afterward import judge_again
 from hvgui.requests.vms.memory_and_processors import SetLoad
@@ -69,6 +70,18 @@ def test_job_that_leaves_a_pinned_vm_alone_is_green_and_says_as_before() -> None
 
     assert forecast.brief.rating is Rating.GOOD
     assert answer_on(forecast, FAILOVER).short_text == "Can't sustain a node failure, as before"
+
+
+def test_verdicts_of_the_assessment_change_no_answer_and_no_picture() -> None:
+    lab = with_pinned_vm(static_vm("WEB", "A", 8))
+    web = next(vm for vm in lab.vms if vm.name == "WEB")
+    migration = LiveMigrate(web.id, lab.nodes[1].id)
+
+    previews = [preview(lab.world.fork(), PreviewQuestion((migration,), (), assesses=asks)) for asks in (True, False)]
+
+    shared, alone = (one.harm.afterward for one in previews)
+    assert shared == alone
+    assert all(row.without_job for row in shared[0].pictures[0].rows)
 
 
 def test_vm_that_waits_for_a_node_hides_no_later_loss_of_failover() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from unittest import mock
 
+import numpy as np
 import pytest
 from msgspec.structs import replace
 
@@ -147,3 +148,34 @@ def test_loads_are_only_added_again_for_a_vm_beyond_the_headroom(tmp_path, monke
     with mock.patch.object(UsualPeak, "shortage_of_any", autospec=True, side_effect=UsualPeak.shortage_of_any) as spy:
         lost = one_more_vm.NMinus1Check(cluster).lost_by(new, 1, leaves=False)
     assert bool(lost) == spy.called == is_short
+
+
+_CHANGES_OF_A_VM = {
+    "stopped": lambda vm: replace(vm, assigned_bytes=0),
+    "not clustered": lambda vm: replace(vm, highly_available=False),
+    "busier": lambda vm: replace(vm, load=replace(vm.load, cpu=LoadCurve(level=0.9))),
+    "limited": lambda vm: replace(vm, scheduling=replace(vm.scheduling, limit_percent=1)),
+    "more processors": lambda vm: replace(vm, vcpus=vm.vcpus + 1),
+    "more memory": lambda vm: replace(
+        vm, memory=replace(vm.memory, settings=replace(vm.memory.settings, startup_bytes=99 * GIB))
+    ),
+}
+
+
+@pytest.mark.parametrize("change", _CHANGES_OF_A_VM)
+def test_sums_are_only_borrowed_for_nodes_whose_vms_want_the_same(change: str, tmp_path) -> None:
+    cluster = cluster_with(tmp_path, on_saturday_night(60, 10), on_saturday_night(10, 60))
+    first_vm, second_vm = cluster.vms.values()
+    lender = UsualPeak(cluster)
+    lent = {node: lender.demand_on(node) for node in cluster.nodes}
+    changed = cluster.fork()
+    changed.put(_CHANGES_OF_A_VM[change](first_vm))
+    changed.put(replace(second_vm, name="RENAMED"))
+
+    borrower = UsualPeak(changed)
+    borrower.borrow_demands(lender)
+
+    own = UsualPeak(changed).demand_on(first_vm.owner)
+    assert not np.array_equal(own, lent[first_vm.owner])
+    assert np.array_equal(borrower.demand_on(first_vm.owner), own)
+    assert borrower.demand_on(second_vm.owner) is lent[second_vm.owner]
