@@ -133,11 +133,16 @@ class UsualPeak:
             return self.wanted(()), np.zeros(2)
         return self._host_demands[left].sum(axis=0) + self._moving_demand(lost), self._capacity[left].sum(axis=0)
 
-    def shortage(self, lost: Collection[NodeId]) -> Reason | None:
-        """Return what the other nodes lack together, however the VMs are spread. None: nothing, or there are none."""
+    def shortage(self, lost: Collection[NodeId], staying_down: Sequence[VirtualMachine] = ()) -> Reason | None:
+        """Return what the other nodes lack together, however the VMs are spread. None: nothing, or there are none.
+
+        `staying_down`: running clustered VMs that wouldn't run then.
+        """
         if not (left := tuple(node for node in self._hosts if node not in lost)):
             return None
         wanted, capacity = self.pooled(lost)
+        if staying_down:
+            wanted = wanted - self.wanted(staying_down)
         if (share := float(wanted[_CPU].max() / capacity[_CPU])) > 1:
             return self._at_peak(Reason(ReasonCode.PROCESSORS_SHORT, nodes=left, share=share), wanted[_CPU])
         if (lacking_bytes := wanted[_MEMORY].max() - capacity[_MEMORY]) > 0 and self._has_dynamic_memory:

@@ -34,6 +34,7 @@ from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import in_seconds
 from hvgui.requests.checks.shared_memory import memory_week
 from hvgui.requests.core.problems import capitalized, vm_names
+from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.afterward_text import who_stays_offline
 from hvgui.requests.verdicts.failure_text import failure_sentence, state_failure
 from hvgui.requests.verdicts.margins import OF_FAILURES, FailureMargin, Margins
@@ -126,9 +127,13 @@ def _outcome_of(margin: FailureMargin, margins: Margins) -> FailureOutcome:
         text = who_stays_offline(cluster, margin)
         if len(margin.vms) != margin.figure:
             text = capitalized(text)
+    sentence = failure_sentence(cluster, verdict)
+    if leaves_vms_down and margin.overload is not None:
+        text += ", and the rest is overloaded"
+        sentence += f" Besides, {reason_clause(cluster, margin.overload)}."
     # Nothing fails yet, so no row is red.
     rating = Rating.WARNING if verdict.value is VerdictValue.NO else verdict.rating
-    return FailureOutcome(rating, text, failure_sentence(cluster, verdict))
+    return FailureOutcome(rating, text, sentence)
 
 
 # The week

@@ -29,7 +29,7 @@ from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.findings.parts import some_vms
 from hvgui.requests.findings.volumes import pausing_vms
 from hvgui.requests.verdicts.failure_text import if_they_fail, state_each_node
-from hvgui.requests.verdicts.margins import FailureMargin, Figures, Margins
+from hvgui.requests.verdicts.margins import FailureMargin, Figures, Margins, OverloadAfter
 
 _FOR_LACK_OF_ROOM = (ReasonCode.NO_MEMORY, ReasonCode.SAVED_FOR_GOOD, *OF_LOAD)
 _AS_BEFORE = ", as before"
@@ -100,7 +100,7 @@ def _answer_on_failover(difference: Difference, now: Margins) -> AfterwardAnswer
         return replace(answer, rating=Rating.UNKNOWN) if verdict.at_present_load else answer
 
     worst = max(margins.values(), key=lambda margin: margin.figure)
-    figures = sorted(margin.figure for margin in margins.values() if margin.figure)
+    figures = sorted(filter(None, now.figures(difference.question, ()).values()))
     earlier_figures = sorted(filter(None, difference.earlier.values()))
     suffix = _AS_BEFORE if figures == earlier_figures else ""
     short_text = _short_text_of_loss(worst) + suffix
@@ -123,12 +123,20 @@ def _name_of_loss(margin: FailureMargin) -> str:
 def _warning_on_failures(difference: Difference, now: Margins) -> AfterwardAnswer:
     margins = now.failures(difference.question)
     earlier = difference.earlier
+    overloading = [subject.failure for subject in difference.worse if isinstance(subject, OverloadAfter)]
     newly_lost = [subject for subject in difference.worse if not earlier.get(subject)]
-    subject = max(newly_lost or difference.worse, key=lambda subject: margins[subject].figure)
+    subject = max(overloading or newly_lost or difference.worse, key=lambda subject: margins[subject].figure)
     worst = margins[subject]
     loss = _name_of_loss(worst)
     reason = _what_failure_does(now.cluster, worst, earlier.get(subject, 0.0))
-    if not any(earlier.values()):
+    short_text = _short_text_of_loss(worst)
+    if overloading and worst.overload is not None:
+        short_text = f"No room for {loss}"
+        forecast = f"{capitalized(loss)} would also overload the rest of the cluster."
+        sentence = f"{capitalized(loss)} now also overloads the rest of the cluster."
+        if_clause = capitalized(if_they_fail(now.cluster, worst.verdict.failure))
+        reason = f"{if_clause}, {reason_clause(now.cluster, worst.overload)}."
+    elif not any(earlier.values()):
         forecast = f"The cluster {'could no longer' if difference.was_known else 'could not'} sustain {loss}."
         sentence = f"The cluster can't sustain {loss} now."
     elif newly_lost:
@@ -142,7 +150,7 @@ def _warning_on_failures(difference: Difference, now: Margins) -> AfterwardAnswe
     return AfterwardAnswer(
         difference.question,
         Rating.WARNING,
-        _short_text_of_loss(worst),
+        short_text,
         f"{forecast} {reason}",
         f"{sentence} {reason}",
         before=max(earlier.values(), default=0.0) if difference.was_known else None,

@@ -18,7 +18,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results import margin_limits as limits
 from hvgui.cluster.results.afterward import StandingQuestion
-from hvgui.cluster.results.verdict import OF_LOAD, Failure, FailureVerdict, ReasonCode, VerdictValue
+from hvgui.cluster.results.verdict import OF_LOAD, Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
 from hvgui.cluster.rules.peak_loads import (
     PeakLoad,
     may_overload_processors,
@@ -32,7 +32,8 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.requests.checks.memory_files import first_without_room
 from hvgui.requests.checks.shared_memory import PeakMemory, may_lack_memory, peak_memory
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
-from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures
+from hvgui.requests.failover_rules.usual_peak import has_real_loads
+from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures, rests_on_guess
 
 MAX_VMS_COUNTED = 500
 """Up to so many VMs in a cluster, each is placed to count those that stay down. In a larger one, totals tell."""
@@ -48,8 +49,14 @@ _SCALES = {
 OF_FAILURES = (StandingQuestion.FAILOVER, StandingQuestion.SITE)
 
 Figures = Mapping[Hashable, float]
-"""The figures of one question, which rise as things get worse. Their keys are its subjects: a failure, a guest (for
-memory and for starts), a node, a SAN or a place."""
+"""The figures of one question, which rise as things get worse. Their keys are its subjects: a failure or an
+`OverloadAfter` it, a guest (for memory and for starts), a node, a SAN or a place."""
+
+
+class OverloadAfter(NamedTuple):
+    """The subject of whether a failure overloads the other nodes, which the VMs that stay down mustn't hide."""
+
+    failure: Hashable
 
 
 class FailureMargin(NamedTuple):
@@ -62,6 +69,13 @@ class FailureMargin(NamedTuple):
     """The number of VMs that stay down, `OVERLOADED_AFTER_FAILURE` or `EVERYTHING_STOPS`. 0 if that isn't known."""
     vms: tuple[VmId, ...] = ()
     """Those VMs. Where totals have told their number, there are fewer names."""
+    overload: Reason | None = None
+    """What the other nodes lack at the peak of the VMs that do restart. Only measured loads count."""
+
+    @property
+    def tells_overload(self) -> bool:
+        """Whether it's known which VMs restart, so that their load could be added up."""
+        return self.is_known and (self.figure < 1 or self.figure == len(self.vms))
 
     @property
     def is_known(self) -> bool:
@@ -118,7 +132,7 @@ class Margins:
         """Return the figures of those subjects that the cluster has, and maybe more. What isn't known counts as 0."""
         subjects = set(subjects)
         if question in OF_FAILURES:
-            return {subject: margin.figure for subject, margin in self.failures(question).items()}
+            return self._figures_of_failures(self.failures(question))
         if question is StandingQuestion.MEMORY:
             return self._lacks_on({vm.owner for vm in self.cluster.vms.values() if vm.id in subjects})
         if question is StandingQuestion.SPACE:
@@ -135,6 +149,14 @@ class Margins:
         if question not in self._failures:
             self._failures[question] = self._judge(self._list_failures(question))
         return self._failures[question]
+
+    def _figures_of_failures(self, margins: Mapping[Hashable, FailureMargin]) -> Figures:
+        figures = {subject: margin.figure for subject, margin in margins.items()}
+        if has_real_loads(self.cluster):
+            for subject, margin in margins.items():
+                if margin.tells_overload:
+                    figures[OverloadAfter(subject)] = limits.OVERLOADED_AFTER_FAILURE if margin.overload else 0.0
+        return figures
 
     def with_price(self, margin: FailureMargin) -> FailureVerdict:
         """Return the whole verdict on a failure, as the overview has it."""
@@ -200,7 +222,7 @@ class Margins:
         if cause.code in _STOP_EVERYTHING:
             return margin._replace(figure=limits.EVERYTHING_STOPS)
         if cause.code in OF_LOAD:
-            return margin._replace(figure=limits.OVERLOADED_AFTER_FAILURE)
+            return margin._replace(figure=limits.OVERLOADED_AFTER_FAILURE, overload=cause)
         down = {*verdict.offline, *cause.vms}
         count = 0
         # A no from totals, or from the first reason that was found, doesn't name all VMs.
@@ -211,7 +233,21 @@ class Margins:
                 down.update(details.offline)
             else:
                 count = len(down) + self._count_by_totals(failure)
-        return margin._replace(figure=float(max(1, count, len(down))), vms=tuple(sorted(down)))
+        margin = margin._replace(figure=float(max(1, count, len(down))), vms=tuple(sorted(down)))
+        return margin._replace(overload=self._find_overload(margin))
+
+    def _find_overload(self, margin: FailureMargin) -> Reason | None:
+        """Return what the other nodes lack, although some VMs stay down."""
+        if not (has_real_loads(self.cluster) and margin.tells_overload):
+            return None
+        verdicts = self._verdicts
+        failure = margin.verdict.failure
+        down = (verdicts.cluster.vms[vm] for vm in margin.vms)
+        staying_down = [vm for vm in down if vm.assigned_bytes and vm.highly_available]
+        shortage = verdicts.peak.shortage(failure.nodes, staying_down)
+        if shortage is None or rests_on_guess(shortage, verdicts.doubts_on(failure)):
+            return None
+        return shortage
 
     def _count_by_totals(self, failure: Failure) -> int:
         """Return about how many VMs find no memory, if all had the average size."""

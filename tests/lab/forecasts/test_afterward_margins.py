@@ -84,6 +84,48 @@ def test_verdicts_of_the_assessment_change_no_answer_and_no_picture() -> None:
     assert all(row.without_job for row in shared[0].pictures[0].rows)
 
 
+def with_a_pinned_vm_on_each_node(folder: Path, pinned_percent: int = 1) -> Lab:
+    """Return two nodes of 64 processors, whose other VMs need 60 % and 30 % of one node."""
+    vm, week = measured_inventories.vm, measured_inventories.week
+    vms = (vm(1, "N1", 64), vm(2, "N2", 64), vm(3, "N1", 64), vm(4, "N2", 64))
+    percents = (pinned_percent, pinned_percent, 60, 30)
+    history = [week("VM.Cpu.Usage", number, lambda _, p=percent: p) for number, percent in enumerate(percents, 1)]
+    lab = Lab(measured_inventories.imported(measured_inventories.inventory(*vms, history=history), folder).record)
+    lab.ask("set-owners", vm="VM1", possible_owners=["N1"])
+    lab.ask("set-owners", vm="VM2", possible_owners=["N2"])
+    return lab
+
+
+def test_pinned_vms_hide_no_overload_after_a_failure(tmp_path: Path) -> None:
+    lab = with_a_pinned_vm_on_each_node(tmp_path)
+
+    answer = answer_on(lab.forecast("clone-vm", vm="VM4", name="COPY", then_start=True), FAILOVER)
+
+    # 60 % and twice 30 %, and the 1 % of the pinned VM that keeps running
+    assert answer.rating is Rating.WARNING
+    assert "would also overload" in answer.forecast
+    assert "121 %" in answer.forecast
+    row = answer.pictures[0].rows[0]
+    assert (row.without_job.text, row.with_job.text) == (
+        "VM1 stays offline",
+        "VM1 stays offline, and the rest is overloaded",
+    )
+    lab.ask("clone-vm", vm="VM4", name="COPY", then_start=True)
+    lab.run_until_idle()
+    assert judge_again([answer], lab.world.cluster)[0].warns
+    lab.ask("turn-off", vm="COPY")
+    assert not judge_again([answer], lab.world.cluster)[0].warns
+
+
+def test_load_of_a_vm_that_stays_down_overloads_nothing(tmp_path: Path) -> None:
+    lab = with_a_pinned_vm_on_each_node(tmp_path, pinned_percent=8)
+
+    figures = margins.Margins(lab.world.cluster).figures(FAILOVER, ())
+
+    # With both pinned VMs, it would be 106 %.
+    assert [figures[margins.OverloadAfter(node.id)] for node in lab.nodes] == [0.0, 0.0]
+
+
 def test_vm_that_waits_for_a_node_hides_no_later_loss_of_failover() -> None:
     lab = lab_of(nodes_of("ABCD", 64, "2012 R2") + static_vm("PINNED", "D", 2) + static_vm("SQL", "B", 40))
     lab.ask("set-owners", vm="PINNED", possible_owners=["D"])
