@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.model.labels.real_steps import step_state
@@ -27,10 +28,12 @@ class StepOffer(NamedTuple):
     vm_name: str
     tip: str
     requests: tuple[Request, ...]
+    caution: Remark | None = None
+    """What the steps don't make up for. The failure is closed after them, so their confirmation repeats it."""
 
     def ask(self, bridge: Bridge) -> None:
         """Open the confirmation."""
-        bridge.want_step(self.requests[0], companions=self.requests[1:])
+        bridge.want_step(self.requests[0], companions=self.requests[1:], job_verdict=self.caution)
 
 
 class StepFailure(NamedTuple):
@@ -91,7 +94,12 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
 def _offer_to_finish(unfinished: UnfinishedVm, bridge: Bridge) -> StepOffer | None:
     if not unfinished.missing or _has_unended_step(unfinished.vm, bridge):
         return None
-    return StepOffer(tr("Finish"), unfinished.vm.name, tr("Gives it what is missing."), unfinished.requests)
+    name = unfinished.vm.name
+    caution = None
+    if unfinished.advice:
+        doubt = tr("{vm} may still be incomplete afterward.", vm=name)
+        caution = Remark(Rating.WARNING, f"{doubt} {unfinished.advice}")
+    return StepOffer(tr("Finish"), name, tr("Gives it what is missing."), unfinished.requests, caution)
 
 
 def _has_unended_step(vm: VirtualMachine, bridge: Bridge) -> bool:

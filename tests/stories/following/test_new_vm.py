@@ -36,6 +36,12 @@ def fill_in(admin):
     return dialog
 
 
+def read_until_steps_end(followed):
+    for _ in range(200):
+        if followed.bridge.unended_steps():
+            followed.read(5)
+
+
 def test_vm_arrives_off_and_its_result_offers_connect_and_start(admin):
     dialog = fill_in(admin)
     assert not dialog.form.then_start.control.isVisible() and not dialog.form.workload.control.isVisible()
@@ -71,9 +77,7 @@ def test_adapter_with_a_vlan_is_added_to_a_vm_that_has_to_be_shut_down_for_it(ad
     qtbot.waitUntil(lambda: settings.review.real_step.isVisible() and settings.review.real_step.isEnabled())
     settings.review.real_step.click()
     admin.send()
-    for _ in range(200):
-        if followed.bridge.unended_steps():
-            followed.read(5)
+    read_until_steps_end(followed)
     assert [step.state for step in followed.bridge.steps] == [RealStepState.DONE] * 3, followed.bridge.steps[-1].result
     assert [adapter.vlan for adapter in followed.cluster.vms[vm].adapters] == [0, 30]
 
@@ -107,6 +111,20 @@ def test_band_says_what_a_half_made_vm_lacks_and_finishes_it(admin, monkeypatch)
     assert not any(step.has_open_failure for step in followed.bridge.steps)
 
 
+def test_dialog_offers_to_finish_a_half_made_vm_instead_of_making_a_second(admin, monkeypatch):
+    dialog = create_halfway(admin, monkeypatch, vcpus=1, processor_compatibility=False)
+    admin.qtbot.waitUntil(lambda: dialog.buttons.main.text() == "&Finish NEW1...")
+    admin.qtbot.waitUntil(lambda: "NEW1 was created without its processor settings." in dialog.answer.text)
+    assert "Access is denied." in dialog.answer.text
+
+    dialog.buttons.main.click()
+
+    confirmation = admin.confirmation()
+    assert "boot order and Secure Boot" in confirmation.answer.text
+    admin.send(confirmation)
+    assert admin.settle().sent.goal.kind is RealStepKind.PROCESSORS
+
+
 def test_finish_adds_every_part_when_several_are_missing(admin, monkeypatch):
     followed = admin.followed
     create_halfway(admin, monkeypatch, vlan=0, iso="").close()
@@ -114,7 +132,8 @@ def test_finish_adds_every_part_when_several_are_missing(admin, monkeypatch):
 
     row.start_button.click()
     admin.send()
-    followed.read(60)
+    read_until_steps_end(followed)
+    assert [step.state for step in followed.bridge.steps[1:]] == [RealStepState.DONE] * 2
     vm = followed.cluster.vms[followed.vm("NEW1")]
     assert (vm.adapters[0].vlan, [disc.path for disc in vm.discs]) == (12, [ISO])
 

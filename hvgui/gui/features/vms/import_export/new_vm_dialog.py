@@ -5,13 +5,15 @@ from __future__ import annotations
 import ntpath
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
+import msgspec
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, memory_file_bytes
-from hvgui.cluster.results.brief import Brief, Figure
+from hvgui.cluster.results.brief import Brief, Figure, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
@@ -21,7 +23,8 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
 from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
-from hvgui.gui.jobs.backends.backend import OnRealCluster
+from hvgui.gui.jobs.backends.backend import ButtonState, OnRealCluster
+from hvgui.gui.jobs.dialogs.button_states import ButtonStates
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.load_views import writing_views
@@ -35,11 +38,15 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
+from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, Spacer, enable_unless, heading_for, push_button, vbox
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.requests.core.request import node_name
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.step_failures import StepFailure
 
 _FORM_WIDTH = 410
 _CONNECT_FIRST = "Connect to it before you start it, because Windows' installer only waits briefly for a key."
@@ -88,6 +95,48 @@ class NewVmDialog(RequestDialog):
     def _connect(self) -> None:
         if (created := self.job.created) is not None:
             self.context.window.run_command("vm.connect", refs=(created,))
+
+    # A VM that is only half made
+
+    def _find_unfinished(self) -> StepFailure | None:
+        """Return the failure of the job's real step, if that has left a VM behind."""
+        step_ids = self.job.backend.step_ids
+        if not step_ids or not self.job.phase.can_be_tried_again:
+            return None
+        from hvgui.gui.commands.step_failures import list_step_failures  # noqa: PLC0415  a lab doesn't need it
+
+        own_failures = (failure for failure in list_step_failures(self.bridge) if failure.step.sent.id in step_ids)
+        return next((failure for failure in own_failures if failure.unfinished is not None), None)
+
+    def brief(self) -> Brief:
+        brief = super().brief()
+        failure = self._find_unfinished()
+        if failure is None or failure.unfinished is None:
+            return brief
+        # The usual remarks are for a VM of which nothing is known yet.
+        advice = failure.unfinished.advice
+        remarks = (Remark(Rating.WARNING, advice),) if advice else ()
+        return msgspec.structs.replace(brief, sentence=failure.headline, remarks=remarks)
+
+    def button_states(self) -> ButtonStates:
+        """Another try would need another name, and so make a second VM."""
+        states = super().button_states()
+        failure = self._find_unfinished()
+        if failure is None:
+            return states
+        if failure.offer is None:
+            return replace(states, main=None)
+        text = tr("&Finish {vm}...", vm=escape_mnemonic(failure.offer.vm_name))
+        return replace(states, main=ButtonState(text, self.job.why_frozen(), tip=failure.offer.tip))
+
+    def accept(self) -> None:
+        failure = self._find_unfinished()
+        if failure is None:
+            super().accept()
+        elif failure.offer is not None:
+            bridge = self.bridge
+            self.reject()
+            failure.offer.ask(bridge)
 
 
 class NewVmJob(RequestJob):
