@@ -131,6 +131,10 @@ def _outcome_of(margin: FailureMargin, margins: Margins) -> FailureOutcome:
     if leaves_vms_down and margin.overload is not None:
         text += ", and the rest is overloaded"
         sentence += f" Besides, {reason_clause(cluster, margin.overload)}."
+    elif leaves_vms_down and margin.stopping is not None:
+        count = len(margin.stopping.vms)
+        text += f", and {count:,} more {plural(count, 'is', 'are')} interrupted"
+        sentence += f" Besides, {reason_clause(cluster, margin.stopping)}."
     # Nothing fails yet, so no row is red.
     rating = Rating.WARNING if verdict.value is VerdictValue.NO else verdict.rating
     return FailureOutcome(rating, text, sentence)

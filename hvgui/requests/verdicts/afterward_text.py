@@ -29,7 +29,14 @@ from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.findings.parts import some_vms
 from hvgui.requests.findings.volumes import pausing_vms
 from hvgui.requests.verdicts.failure_text import if_they_fail, state_each_node
-from hvgui.requests.verdicts.margins import FailureMargin, Figures, Margins, OverloadAfter
+from hvgui.requests.verdicts.margins import (
+    FailureMargin,
+    Figures,
+    Margins,
+    SideEffect,
+    SideEffectKind,
+    without_side_effects,
+)
 
 _FOR_LACK_OF_ROOM = (ReasonCode.NO_MEMORY, ReasonCode.SAVED_FOR_GOOD, *OF_LOAD)
 _AS_BEFORE = ", as before"
@@ -104,7 +111,7 @@ def _answer_on_failover(difference: Difference, now: Margins) -> AfterwardAnswer
     earlier_figures = sorted(filter(None, difference.earlier.values()))
     suffix = _AS_BEFORE if figures == earlier_figures else ""
     short_text = _short_text_of_loss(worst) + suffix
-    before = max(earlier_figures, default=0.0)
+    before = max(without_side_effects(difference.earlier).values(), default=0.0)
     return replace(answer, rating=NEUTRAL, short_text=short_text, before=before, after=worst.figure, vms=worst.vms)
 
 
@@ -122,21 +129,15 @@ def _name_of_loss(margin: FailureMargin) -> str:
 
 def _warning_on_failures(difference: Difference, now: Margins) -> AfterwardAnswer:
     margins = now.failures(difference.question)
-    earlier = difference.earlier
-    overloading = [subject.failure for subject in difference.worse if isinstance(subject, OverloadAfter)]
+    earlier = without_side_effects(difference.earlier)
+    if side_effects := [subject for subject in difference.worse if isinstance(subject, SideEffect)]:
+        return _warning_on_side_effects(difference, now, side_effects)
     newly_lost = [subject for subject in difference.worse if not earlier.get(subject)]
-    subject = max(overloading or newly_lost or difference.worse, key=lambda subject: margins[subject].figure)
+    subject = max(newly_lost or difference.worse, key=lambda subject: margins[subject].figure)
     worst = margins[subject]
     loss = _name_of_loss(worst)
     reason = _what_failure_does(now.cluster, worst, earlier.get(subject, 0.0))
-    short_text = _short_text_of_loss(worst)
-    if overloading and worst.overload is not None:
-        short_text = f"No room for {loss}"
-        forecast = f"{capitalized(loss)} would also overload the rest of the cluster."
-        sentence = f"{capitalized(loss)} now also overloads the rest of the cluster."
-        if_clause = capitalized(if_they_fail(now.cluster, worst.verdict.failure))
-        reason = f"{if_clause}, {reason_clause(now.cluster, worst.overload)}."
-    elif not any(earlier.values()):
+    if not any(earlier.values()):
         forecast = f"The cluster {'could no longer' if difference.was_known else 'could not'} sustain {loss}."
         sentence = f"The cluster can't sustain {loss} now."
     elif newly_lost:
@@ -150,13 +151,40 @@ def _warning_on_failures(difference: Difference, now: Margins) -> AfterwardAnswe
     return AfterwardAnswer(
         difference.question,
         Rating.WARNING,
-        short_text,
+        _short_text_of_loss(worst),
         f"{forecast} {reason}",
         f"{sentence} {reason}",
         before=max(earlier.values(), default=0.0) if difference.was_known else None,
         after=max(margin.figure for margin in margins.values()),
         vms=worst.vms,
-        earlier=tuple(earlier.items()),
+        earlier=tuple(difference.earlier.items()),
+    )
+
+
+def _warning_on_side_effects(difference: Difference, now: Margins, worse: Sequence[SideEffect]) -> AfterwardAnswer:
+    margins = now.failures(difference.question)
+    figures = now.figures(difference.question, worse)
+    effect = max(worse, key=figures.__getitem__)
+    worst = margins[effect.failure]
+    reason = worst.side_effect(effect.kind)
+    if reason is None:
+        raise AssertionError("a side effect that has grown, but doesn't exist")
+    loss = _name_of_loss(worst)
+    harm = "overload the rest of the cluster"
+    if effect.kind is SideEffectKind.STOPPED_VMS:
+        harm = f"interrupt {'more' if difference.earlier[effect] else 'other'} VMs"
+    if_clause = capitalized(if_they_fail(now.cluster, worst.verdict.failure))
+    explanation = f"{if_clause}, {reason_clause(now.cluster, reason)}."
+    return AfterwardAnswer(
+        difference.question,
+        Rating.WARNING,
+        f"No room for {loss}",
+        f"{capitalized(loss)} would also {harm}. {explanation}",
+        f"{capitalized(loss)} would now also {harm}. {explanation}",
+        before=max(without_side_effects(difference.earlier).values()),
+        after=max(margin.figure for margin in margins.values()),
+        vms=reason.vms,
+        earlier=tuple(difference.earlier.items()),
     )
 
 

@@ -6,6 +6,7 @@ once it's asked for.
 
 from __future__ import annotations
 
+import enum
 import math
 from collections.abc import Hashable, Iterable, Mapping
 from copy import copy
@@ -49,14 +50,27 @@ _SCALES = {
 OF_FAILURES = (StandingQuestion.FAILOVER, StandingQuestion.SITE)
 
 Figures = Mapping[Hashable, float]
-"""The figures of one question, which rise as things get worse. Their keys are its subjects: a failure or an
-`OverloadAfter` it, a guest (for memory and for starts), a node, a SAN or a place."""
+"""The figures of one question, which rise as things get worse. Their keys are its subjects: a failure or its
+`SideEffect`, a guest (for memory and for starts), a node, a SAN or a place."""
 
 
-class OverloadAfter(NamedTuple):
-    """The subject of whether a failure overloads the other nodes, which the VMs that stay down mustn't hide."""
+class SideEffectKind(enum.Enum):
+    """What a failure costs the VMs that run afterward."""
+
+    OVERLOAD = "overload"
+    STOPPED_VMS = "stopped-vms"
+
+
+class SideEffect(NamedTuple):
+    """The subject of a side effect. It has a figure of its own, so that a VM that stays down doesn't hide it."""
 
     failure: Hashable
+    kind: SideEffectKind
+
+
+def without_side_effects(figures: Figures) -> Figures:
+    """Return only the figures of the failures themselves."""
+    return {subject: figure for subject, figure in figures.items() if not isinstance(subject, SideEffect)}
 
 
 class FailureMargin(NamedTuple):
@@ -71,11 +85,17 @@ class FailureMargin(NamedTuple):
     """Those VMs. Where totals have told their number, there are fewer names."""
     overload: Reason | None = None
     """What the other nodes lack at the peak of the VMs that do restart. Only measured loads count."""
+    stopping: Reason | None = None
+    """The VMs that are stopped to make room, and then run again."""
 
     @property
-    def tells_overload(self) -> bool:
-        """Whether it's known which VMs restart, so that their load could be added up."""
+    def tells_side_effects(self) -> bool:
+        """Whether it's known which VMs restart."""
         return self.is_known and (self.figure < 1 or self.figure == len(self.vms))
+
+    def side_effect(self, kind: SideEffectKind) -> Reason | None:
+        """Return a side effect, if the failure has it."""
+        return self.overload if kind is SideEffectKind.OVERLOAD else self.stopping
 
     @property
     def is_known(self) -> bool:
@@ -152,10 +172,12 @@ class Margins:
 
     def _figures_of_failures(self, margins: Mapping[Hashable, FailureMargin]) -> Figures:
         figures = {subject: margin.figure for subject, margin in margins.items()}
-        if has_real_loads(self.cluster):
-            for subject, margin in margins.items():
-                if margin.tells_overload:
-                    figures[OverloadAfter(subject)] = limits.OVERLOADED_AFTER_FAILURE if margin.overload else 0.0
+        for subject, margin in margins.items():
+            if margin.tells_side_effects:
+                overload = limits.OVERLOADED_AFTER_FAILURE if margin.overload else 0.0
+                stopped_count = len(margin.stopping.vms) if margin.stopping else 0
+                figures[SideEffect(subject, SideEffectKind.OVERLOAD)] = overload
+                figures[SideEffect(subject, SideEffectKind.STOPPED_VMS)] = float(stopped_count)
         return figures
 
     def with_price(self, margin: FailureMargin) -> FailureVerdict:
@@ -211,8 +233,8 @@ class Margins:
 
     def _judge(self, failures: Mapping[Hashable, Failure]) -> dict[Hashable, FailureMargin]:
         judged = self._verdicts.of_each_with_loss(failures.values())
-        margins = (self._with_figure(FailureMargin(verdict, loss)) for verdict, loss in judged)
-        return dict(zip(failures, margins, strict=True))
+        margins = (FailureMargin(verdict, loss, stopping=_find_stopping(loss)) for verdict, loss in judged)
+        return dict(zip(failures, map(self._with_figure, margins), strict=True))
 
     def _with_figure(self, margin: FailureMargin) -> FailureMargin:
         verdict = margin.verdict
@@ -231,6 +253,7 @@ class Margins:
             if len(self.cluster.vms) <= MAX_VMS_COUNTED:
                 details = self._verdicts.spare.in_detail(failure.nodes, failure.sans, witness=failure.witness)
                 down.update(details.offline)
+                margin = margin._replace(stopping=_find_stopping(details))
             else:
                 count = len(down) + self._count_by_totals(failure)
         margin = margin._replace(figure=float(max(1, count, len(down))), vms=tuple(sorted(down)))
@@ -238,7 +261,7 @@ class Margins:
 
     def _find_overload(self, margin: FailureMargin) -> Reason | None:
         """Return what the other nodes lack, although some VMs stay down."""
-        if not (has_real_loads(self.cluster) and margin.tells_overload):
+        if not (has_real_loads(self.cluster) and margin.tells_side_effects):
             return None
         verdicts = self._verdicts
         failure = margin.verdict.failure
@@ -346,3 +369,11 @@ class Margins:
             place = memory_file_place(self.cluster, self.cluster.vms[vm]) or StoragePlace()
             by_place.setdefault(place, []).append(vm)
         return by_place
+
+
+def _find_stopping(loss: LossResult) -> Reason | None:
+    """Those that find no node afterward count as staying down."""
+    stopped = {vm: for_vm for vm, for_vm in loss.stopped.items() if vm not in loss.offline}
+    if not stopped:
+        return None
+    return Reason(ReasonCode.VMS_STOPPED, tuple(stopped), tuple(dict.fromkeys(stopped.values())))

@@ -123,7 +123,28 @@ def test_load_of_a_vm_that_stays_down_overloads_nothing(tmp_path: Path) -> None:
     figures = margins.Margins(lab.world.cluster).figures(FAILOVER, ())
 
     # With both pinned VMs, it would be 106 %.
-    assert [figures[margins.OverloadAfter(node.id)] for node in lab.nodes] == [0.0, 0.0]
+    overloads = [margins.SideEffect(node.id, margins.SideEffectKind.OVERLOAD) for node in lab.nodes]
+    assert [figures[overload] for overload in overloads] == [0.0, 0.0]
+
+
+@pytest.mark.parametrize("pinned_to", ["A", "C"])
+def test_pinned_vm_hides_no_vms_that_a_failure_stops_for_room(pinned_to: str) -> None:
+    # A node has 62 GB for VMs. After NEW has taken 20 GB on C, SQL only fits where a small VM gives way.
+    vms = (
+        static_vm("PINNED", pinned_to, 2),
+        static_vm("SQL", "A", 40, 'priority = "high"'),
+        *(static_vm(f"TEST{number}", "B", 8, 'priority = "low"') for number in range(3)),
+        static_vm("FILE", "C", 10, 'priority = "high"'),
+    )
+    lab = lab_of(nodes_of("ABC", 64, "2025") + "".join(vms))
+    lab.ask("set-owners", vm="PINNED", possible_owners=[pinned_to])
+
+    small, large = (lab.forecast("new-vm", **new_vm("NEW", "C", gigabytes)) for gigabytes in (2, 20))
+
+    assert not answer_on(small, FAILOVER).warns
+    answer = answer_on(large, FAILOVER)
+    assert answer.forecast.startswith("A node failure would also interrupt other VMs. If A fails,")
+    assert large.brief.rating is Rating.WARNING
 
 
 def test_vm_that_waits_for_a_node_hides_no_later_loss_of_failover() -> None:
