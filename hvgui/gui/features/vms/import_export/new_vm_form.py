@@ -107,7 +107,7 @@ class NewVmForm(JobForm):
             FieldRow(self.memory, self.is_dynamic),
             self.start,
             FieldRow(self.disk, self.vcpus),
-            *((self.disc, FieldRow(self.network, self.vlan)) if self._is_real else ()),
+            *((self.disc, self.network, self.vlan) if self._is_real else ()),
             self.place,
             self.folder,
             self.more,
