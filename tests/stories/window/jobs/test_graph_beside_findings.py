@@ -61,7 +61,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
         assert findings.more.text().startswith(f"{len(dialog.answer.brief.remarks) - len(shown_rows)} ")
 
     remarks = tuple(Remark(Rating.WARNING, f"{number}. {FINDING}") for number in range(FINDING_COUNT))
-    brief = replace(dialog.brief(), remarks=remarks)
+    brief = replace(dialog.brief(), rating=Rating.WARNING, remarks=remarks)
     monkeypatch.setattr(dialog, "brief", lambda: brief)
     dialog.redraw()
     qtbot.waitUntil(lambda: len(findings.rows) == 3)
