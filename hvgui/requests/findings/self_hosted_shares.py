@@ -21,16 +21,26 @@ _MAX_DETAILS = 20
 def share_findings(cluster: Cluster, effect: Effect | None = None) -> Iterator[HealthFinding]:
     """Yield the findings on the shares that an effect's nodes serve, or else on those of each server."""
     yield from _disk_findings(cluster, effect.nodes if effect else cluster.nodes)
-    paths = files_on_inner_shares(cluster)
+    paths = {vm: path for vm, path in files_on_inner_shares(cluster).items() if not _is_stored_there(cluster, vm, path)}
     if effect:
         paths = {vm: path for vm, path in paths.items() if node_with_share(cluster, path) in effect.nodes}
     yield from _other_file_findings(cluster, paths)
 
 
+def _is_stored_there(cluster: Cluster, vm: VmId, path: str) -> bool:
+    """Return whether the finding on a node's shares already names a VM for the server of this path."""
+    node = node_with_share(cluster, path)
+    return node is not None and vm in _vms_stored_on(cluster, node)
+
+
+def _vms_stored_on(cluster: Cluster, node: NodeId) -> set[VmId]:
+    return {vm for volume in shares_on(cluster, (node,)) for vm in vms_needing_volume(cluster, volume.id)}
+
+
 def _disk_findings(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[HealthFinding]:
     for node in (cluster.nodes[node] for node in nodes):
         shares = shares_on(cluster, (node.id,))
-        vms = sorted({vm for volume in shares for vm in vms_needing_volume(cluster, volume.id)})
+        vms = sorted(_vms_stored_on(cluster, node.id))
         if not vms:
             continue
         yield HealthFinding(

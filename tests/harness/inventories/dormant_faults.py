@@ -183,7 +183,7 @@ WARNINGS: list[tuple[str, str, Change]] = [
     ("file-system-errors", "HV1", logged(55)),
     ("health-service", "fault StorageEnclosure.FanError", health_fault("StorageEnclosure.FanError")),
     ("disk-used-twice", "Kessel", same_disk),
-    ("share-inside", "Kessel", setting("vms.0", ConfigurationLocation="\\\\HV2\\VMs\\Kessel")),
+    ("share-inside", "Kessel", setting("vms.0", DvdDrives=[{"Path": "\\\\HV2\\ISO\\setup.iso"}])),
     ("witness-in-dfs", "DFS", setting("quorum", SharePath="\\\\WERK.example\\shares\\witness")),
     ("strict-heartbeats", "only 5 s", setting("cluster", SameSubnetThreshold=5)),
     ("start-failed", "Kessel failed", FAILED_START),
@@ -197,6 +197,7 @@ WARNINGS: list[tuple[str, str, Change]] = [
 CRITICAL: list[tuple[str, str, Change]] = [
     ("switch-unknown", "Gone of Kessel", setting("vms.0.NetworkAdapters.0", SwitchName="Gone")),
     ("switch-not-external", "HV2", setting("hosts.1.Switches.0", SwitchType="Private")),
+    ("share-on-node", "Kessel", setting("vms.0", ConfigurationLocation="\\\\HV2\\VMs\\Kessel")),
 ]
 NOTES: list[tuple[str, str, Change]] = [
     ("logged-notes", "warnings", logged(5120, 3, Code="c0130021")),
