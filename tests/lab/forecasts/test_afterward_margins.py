@@ -8,6 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab
+from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.records.sources import InputSources
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.margin_pictures import MissingPicture, Resource
@@ -125,6 +127,20 @@ def test_load_of_a_vm_that_stays_down_overloads_nothing(tmp_path: Path) -> None:
     # With both pinned VMs, it would be 106 %.
     overloads = [margins.SideEffect(node.id, margins.SideEffectKind.OVERLOAD) for node in lab.nodes]
     assert [figures[overload] for overload in overloads] == [0.0, 0.0]
+
+
+@pytest.mark.parametrize("guess", ["loads", "processors"])
+def test_overload_after_a_failure_never_rests_on_a_guess(guess: str, tmp_path: Path) -> None:
+    cluster = with_a_pinned_vm_on_each_node(tmp_path, pinned_percent=20).world.cluster.fork()
+    assert all(margin.overload for margin in margins.Margins(cluster).failures(FAILOVER).values())
+
+    if guess == "loads":
+        cluster.put(InputSources())
+    else:
+        unread = FactGap(Topic.NODE_PROCESSORS, GapCause.FAILED, tuple(cluster.nodes))
+        cluster.put(replace(cluster.gaps, gaps=(unread,)))
+
+    assert not any(margin.overload for margin in margins.Margins(cluster).failures(FAILOVER).values())
 
 
 @pytest.mark.parametrize("pinned_to", ["A", "C"])
