@@ -82,6 +82,19 @@ def test_adapter_with_a_vlan_is_added_to_a_vm_that_has_to_be_shut_down_for_it(ad
     assert [adapter.vlan for adapter in followed.cluster.vms[vm].adapters] == [0, 30]
 
 
+def test_new_adapter_gets_no_warning_on_unread_values_of_the_others(admin, qtbot):
+    admin.right_click(vm_ref(admin.followed.vm("TEST05")), "vm.settings")
+    settings = visible_widget(admin.app, SettingsWindow)
+    page = settings.show_page("adapters")
+    assert page.adapters[0].static_mac.is_unread()
+
+    page.adds.field.control.click()
+    qtbot.waitUntil(lambda: settings.review.real_step.isVisible() and settings.review.real_step.isEnabled())
+    settings.review.real_step.click()
+
+    assert not admin.confirmation().answer.brief.rating.is_trouble
+
+
 def create_halfway(admin, monkeypatch, **left_out):
     send = PracticeSender.send
 

@@ -132,6 +132,10 @@ class AdaptersPage(VmPage):
     def shape(self) -> object:
         return tuple((adapter.real_id, adapter.mac) for adapter in self.first.adapters), tuple(self.switches())
 
+    def unread_values(self) -> list[str]:
+        """The commands of adapters only set what was changed, so they never use an assumed value."""
+        return []
+
     def switches(self) -> dict[str, str]:
         """Return the virtual switches of the VM's node, and "Not connected"."""
         vm, cluster = self.first, self.cluster
