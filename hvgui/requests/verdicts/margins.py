@@ -90,7 +90,7 @@ class FailureMargin(NamedTuple):
 
     @property
     def tells_side_effects(self) -> bool:
-        """Whether it's known which VMs restart."""
+        """Whether the VMs that restart are known."""
         return self.is_known and (self.figure < 1 or self.figure == len(self.vms))
 
     def side_effect(self, kind: SideEffectKind) -> Reason | None:
