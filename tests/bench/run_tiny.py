@@ -31,7 +31,7 @@ RUNS = {
     "graph_speed.py --seconds 0.01 --vms 8 --nodes 2": "once full",
     "growth.py drain --vms 8 16": "x)",
     "capacity_speed.py --vms 8 --clusters 1": "broken promises",
-    "searches/afterward.py --jobs 1 --first-seed 12": "1 of 1 jobs",
+    "searches/afterward.py --jobs 1 --first-seed 12": "1 jobs of 1 cases",
     "searches/capacity_range.py --histories 3": "sudden rise",
     "searches/health_after_green.py --seed 1 --cases 3": "3 requests, 0 went wrong",
     "event_floods.py": "holds the window",
