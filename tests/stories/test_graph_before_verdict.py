@@ -10,8 +10,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
+from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model import job_forecast
+from hvgui.lab.forecasts import preview
+from hvgui.requests.core.problems import Problem
 from tests.harness.window.newcomer import Newcomer
 
 
@@ -103,3 +107,32 @@ def test_early_press_in_migrate_follows_the_final_color(user: Newcomer, qtbot, i
 
     assert (job.phase is not JobPhase.DRAFTING) is is_green
     assert set(colors) == (set() if is_green else {(Rating.WARNING, True)})
+
+
+@pytest.mark.parametrize(
+    ("command", "dialog_class", "field", "value"),
+    [
+        ("Live migrate...", MigrateDialog, "Target node", "HOST3"),
+        ("Add disk...", AddDiskDialog, "Size", "20 GB"),
+        ("Import with new ID...", ImportDialog, "Name", "APP99"),
+        ("Dynamic Memory...", DynamicMemoryDialog, "Startup", "10 GB"),
+    ],
+)
+def test_draft_that_only_the_engine_refuses_is_red_with_that_reason(
+    user: Newcomer, qtbot, monkeypatch, command, dialog_class, field, value
+) -> None:
+    refusal = Problem("busy", "The cluster has begun something else with it.")
+    take_answer = job_forecast.JobForecast._on_answer
+
+    def take_refusal(forecast, answer) -> None:
+        take_answer(forecast, preview._refused(answer.asked_ns, (refusal,), tuple(answer.values)))
+
+    monkeypatch.setattr(job_forecast.JobForecast, "_on_answer", take_refusal)
+    user.right_clicks("WEB01", command)
+    dialog = user.sees(dialog_class)
+    (user.selects if dialog_class is MigrateDialog else user.types)(field, value)
+
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current and dialog.brief().code != PENDING)
+
+    assert dialog.brief().rating is Rating.BAD
+    assert refusal.message in dialog.brief().summary
