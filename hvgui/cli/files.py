@@ -15,12 +15,11 @@ from hvgui.exchange.files.atomic_write import atomic_write, write_files_atomical
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import findings_of
-from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.file.opening import last_saved_world, write_new_lab
 from hvgui.lab.importing.post_import import ABOUT_RECORDING
 from hvgui.lab.messages.errors import LabError
-from hvgui.lab.scenarios.scenario import Scenario, read_scenario
+from hvgui.lab.scenarios.scenario import Scenario
 
 
 def check_output(path: Path, *, overwrite: bool) -> None:
@@ -86,10 +85,8 @@ def print_scenario_notes(scenario: Scenario) -> None:
         print_error(note)
 
 
-def print_file_notes(path: Path, cluster: Cluster) -> None:
-    """Print on standard error the notes of a scenario, or which moment of a recording is used, and any damage."""
-    if kind_of(path) is FileKind.SCENARIO:
-        print_scenario_notes(read_scenario(path))
+def print_recording_notes(path: Path, cluster: Cluster) -> None:
+    """Print on standard error which moment of a recording is used, and any damage."""
     reading = cluster.readings.own
     if reading is None or not is_recording(path):
         return

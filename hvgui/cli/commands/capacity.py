@@ -7,12 +7,12 @@ import textwrap
 from pathlib import Path
 
 from hvgui.cli.caveat import caveat_lines
-from hvgui.cli.files import check_outputs, print_file_notes, write_outputs
+from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
+from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.messages.errors import LabError
-from hvgui.simulation.lab import Lab
 
 _KEYS = ("verdict", "rating", "remarks", "today", "room", "resources", "options", "oversized", "licenses", "rests_on")
 
@@ -75,8 +75,8 @@ def run_capacity(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_outputs([options.html], (Path(options.cluster), *options.history), overwrite=options.force)
     try:
-        lab = Lab.load(options.cluster)
-        print_file_notes(Path(options.cluster), lab.world.cluster)
+        lab = load_lab(options.cluster)
+        print_recording_notes(Path(options.cluster), lab.world.cluster)
         with progress(f"Calculating the capacity of {lab.world.cluster.name}") as bar:
             capacity = lab.capacity(
                 options.like,

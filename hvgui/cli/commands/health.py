@@ -7,7 +7,8 @@ import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
-from hvgui.cli.files import check_outputs, print_file_notes, write_outputs
+from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
+from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -24,7 +25,6 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, is_json_table, kind_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.health import LabHealth, LabHealthFinding
-from hvgui.simulation.lab import Lab
 
 
 def add_health_arguments(parser: argparse.ArgumentParser) -> None:
@@ -82,9 +82,9 @@ def run_health(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_outputs([options.html], (checked, options.since), overwrite=options.force)
     try:
-        lab = Lab.load(options.checked)
+        lab = load_lab(options.checked)
         cluster = lab.world.cluster
-        print_file_notes(checked, cluster)
+        print_recording_notes(checked, cluster)
         if is_json_table(checked):
             print_error(f"{checked.name} is a table, whose sizes Health doesn't read. {INSTEAD[FileKind.TABLE]}")
         with progress(f"Checking {cluster.name}") as bar:

@@ -13,6 +13,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.files import check_outputs, write_outputs
+from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_error, print_json, print_line, print_lines
 from hvgui.cluster.results import evidence_text, incident_text
 from hvgui.cluster.results.incident import (
@@ -33,7 +34,6 @@ from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 from hvgui.lab.messages.errors import LabError
-from hvgui.simulation.lab import Lab
 
 _JSON_KEYS = {
     IncidentKind.OUTAGE: "incidents",
@@ -143,7 +143,7 @@ def _read(named: str) -> DatedIncidents:
         raise BadInputError(f"'{named}' isn't a file. Name a lab, a recording, an inventory or a sample.")
     if kind_of(Path(named)) is FileKind.RECORDING:
         return recorded_incidents(Path(named))
-    lab = Lab.load(named)
+    lab = load_lab(named)
     return incidents_of_lab(lab.world.cluster, lab.what_happened())
 
 

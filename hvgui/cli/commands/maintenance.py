@@ -19,6 +19,7 @@ from hvgui.cli.caveat import caveat_lines, stand_in_lines
 from hvgui.cli.commands.runbook import night_lines
 from hvgui.cli.commands.what_if import add_worker_arguments
 from hvgui.cli.files import check_outputs, write_outputs
+from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -40,7 +41,6 @@ from hvgui.exchange.reports.runbook_report import runbook_files
 from hvgui.lab.maintenance.choices import USUAL_START
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS
-from hvgui.simulation import Lab
 from hvgui.simulation.maintenance import NAMED_VALUES, LabMaintenancePlan, LabWayOut, MaintenanceOptions, word_of
 
 _EPILOG = """\
@@ -247,7 +247,7 @@ def _run_last_night(options: argparse.Namespace) -> int:
     if any(getattr(options, key) != defaults.get_default(key) for key in plan_options):
         raise BadInputError("--last-night makes no plan, so it takes no choices and saves no files. Leave out either.")
     try:
-        comparison = Lab.load(options.named).compare_last_night()
+        comparison = load_lab(options.named).compare_last_night()
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if options.json:
@@ -297,7 +297,7 @@ def _file_description(path: Path, options: argparse.Namespace) -> str:
 def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
     chosen = cast(MaintenanceOptions, {key: getattr(options, key) for key in MaintenanceOptions.__annotations__})
     try:
-        lab = Lab.load(options.named)
+        lab = load_lab(options.named)
         with progress(f"Planning {lab.world.cluster.name}") as bar:
             reached = 0.0
 

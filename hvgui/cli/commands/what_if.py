@@ -11,6 +11,7 @@ import msgspec
 
 from hvgui.cli.caveat import caveat_lines, stand_in_lines
 from hvgui.cli.files import check_output, write_report
+from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -110,7 +111,7 @@ def run_what_if(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_output(options.html, overwrite=options.force)
     try:
-        lab = Lab.load(options.named)
+        lab = load_lab(options.named)
         report = _analyze(options, lab)
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None

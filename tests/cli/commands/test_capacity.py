@@ -72,15 +72,3 @@ def test_sizing_compounds_its_growth_too() -> None:
     Path("vms.csv").write_text("Name,Memory GB,CPUs\nWEB01,100,2\n", "utf-8")
     assert cli.main(["inventory", "vms.csv", "-o", "plan.hvlab", "--nodes", "2", "--growth", "10", "--years", "5"]) == 0
     assert Lab.open("plan.hvlab").vms["WEB01"].memory_bytes == pytest.approx(161.051 * 2**30, rel=1e-4)
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize("command", ["capacity", "rehearse"])
-def test_scenario_says_that_it_enlarges_a_volume(command: str, capsys: Capture) -> None:
-    nodes = "".join(f'[[node]]\nname = "N{number}"\n' for number in range(3))
-    guest = '[[vm]]\nname = "MAIL"\nnode = "N0"\nmemory = "4 GB"\ndisk = "200 GB"\n'
-    for size, is_enlarged in (("100 GB", True), ("500 GB", False)):
-        volume = f'[[pool.volume]]\nname = "Small"\nsize = "{size}"\n'
-        Path("lab.toml").write_text(f'profile = "2022"\nstorage = "direct"\n{volume}{nodes}{guest}', "utf-8")
-        assert cli.main([command, "lab.toml"]) == 0
-        assert ("Small was enlarged from" in capsys.readouterr().err) is is_enlarged

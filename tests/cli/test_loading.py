@@ -1,0 +1,34 @@
+"""A scenario whose cluster differs from its file says so, to each command and to Python."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from hvgui import Lab, cli
+from hvgui.simulation.errors import ScenarioWarning
+
+
+def scenario_with_volume(folder: Path, size: str) -> Path:
+    nodes = "".join(f'[[node]]\nname = "N{number}"\n' for number in range(3))
+    guest = '[[vm]]\nname = "MAIL"\nnode = "N0"\nmemory = "4 GB"\ndisk = "200 GB"\n'
+    volume = f'[[pool.volume]]\nname = "Small"\nsize = "{size}"\n'
+    path = folder / "lab.toml"
+    path.write_text(f'profile = "2022"\nstorage = "direct"\n{volume}{nodes}{guest}', "utf-8")
+    return path
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("command", ["capacity", "health", "incidents", "maintenance", "rehearse", "whatif"])
+def test_command_says_once_that_a_volume_was_enlarged(command: str, tmp_path: Path, capsys) -> None:
+    for size, notes in (("100 GB", 1), ("500 GB", 0)):
+        assert cli.main([command, str(scenario_with_volume(tmp_path, size))]) == 0
+        assert capsys.readouterr().err.count("Small was enlarged from") == notes
+
+
+def test_python_warns_that_a_volume_was_enlarged(tmp_path: Path) -> None:
+    with pytest.warns(ScenarioWarning, match="Small was enlarged") as notes:
+        Lab.load(scenario_with_volume(tmp_path, "100 GB"))
+    assert [note.filename for note in notes] == [__file__]
+    Lab.load(scenario_with_volume(tmp_path, "500 GB"))  # Any warning is an error in these tests.
