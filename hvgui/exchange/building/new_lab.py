@@ -44,6 +44,7 @@ from hvgui.exchange.building.lab_plan import (
     PlanProblem,
 )
 
+_MAX_VOLUME_BYTES = 1024**5
 _STEP_BYTES = 64 * GIB
 """LUN sizes are multiples of this."""
 _SPARE_BYTES = 384 * GIB
@@ -186,8 +187,8 @@ def roomy_volume_bytes(plan: LabPlan) -> int:
     if plan.is_direct:
         # The pool keeps room to extend a volume.
         share_bytes = _usable_bytes(plan) // (plan.volumes + 1) // _STEP_BYTES * _STEP_BYTES
-        return max(tight_bytes, min(size, share_bytes))
-    return size
+        size = max(tight_bytes, min(size, share_bytes))
+    return min(size, _MAX_VOLUME_BYTES)
 
 
 def drives_of(plan: LabPlan) -> tuple[Drive, ...]:
@@ -518,7 +519,7 @@ def _storage_problems(plan: LabPlan) -> Iterator[_FieldProblem]:
         yield "volumes", f"Enter 1 to {MAX_VOLUMES} volumes, not {plan.volumes:,}."
     elif plan.shared_volumes and plan.volumes < plan.storage_systems:
         yield "volumes", f"Enter at least {plan.storage_systems} volumes, one for the storage system of each site."
-    if plan.volume_bytes and not GIB <= plan.volume_bytes <= 1024**5:
+    if plan.volume_bytes and not GIB <= plan.volume_bytes <= _MAX_VOLUME_BYTES:
         yield "volume_bytes", "Enter a volume size between 1 GB and 1 PB."
 
 

@@ -68,3 +68,11 @@ def test_python_grows_only_the_memory_that_it_was_not_given():
     assert len(Lab.new(nodes=1, vms=120).vms) == 120
     with pytest.raises(ValueError, match="don't fit"):
         Lab.new(nodes=1, vms=120, memory="256 GB")
+
+
+@pytest.mark.thorough
+def test_volume_grows_only_up_to_the_largest_size_that_can_be_entered():
+    plan = replace(LARGER, nodes=64, volumes=1, volume_bytes=500 * GIB, machines=typical_vm_mix(8000))
+    fitted = with_sizes_that_fit(plan, given=())
+    assert fitted.volume_bytes == 1024**5
+    assert plan_problems(fitted) == ()
