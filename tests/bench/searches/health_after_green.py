@@ -30,6 +30,7 @@ from tests.harness.clusters.tight_labs import tight_lab
 
 EXPECTED = {
     "correct-* *": "A correction only enters the truth, which was as bad before.",
+    "set-domain-controller no-controller": "This correction only names the VM, which was down before.",
     "*-node node": "Taking the node out of service is the request's purpose.",
     "stop-cluster-service node": "Taking the node out of service is the request's purpose.",
     "shut-down-cluster *": "Stopping everything is the request's purpose.",
