@@ -325,12 +325,11 @@ def _overloads_by_failed_node(evidence: Evidence) -> dict[NodeId, Reason]:
     loads = {}
     for node, verdict in evidence.node_verdicts.items():
         load = verdict.reason(*OF_LOAD)
-        restarts = evidence.losses[node].restarts
         if load is None and verdict.value is VerdictValue.NO:
             # Its verdict stops at the VMs that stay offline, but fixing those won't help with the load.
             if has_real_loads(evidence.cluster):
                 load = verdicts.peak.shortage((node,))
-            load = load or verdicts.overload(verdict.failure, restarts)
+            load = load or verdicts.overloaded_node(verdict.failure, evidence.losses[node])
         if load is not None:
             loads[node] = load
     return dict(sorted(loads.items(), key=lambda item: (item[1].code.order, -item[1].share)))

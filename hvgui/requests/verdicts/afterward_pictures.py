@@ -135,6 +135,9 @@ def _outcome_of(margin: FailureMargin, margins: Margins) -> FailureOutcome:
         count = len(margin.stopping.vms)
         text += f", and {count:,} more {plural(count, 'is', 'are')} interrupted"
         sentence += f" Besides, {reason_clause(cluster, margin.stopping)}."
+    elif leaves_vms_down and margin.overloaded_node is not None:
+        text += ", and a node is overloaded"
+        sentence += f" Besides, {reason_clause(cluster, margin.overloaded_node)}."
     # Nothing fails yet, so no row is red.
     rating = Rating.WARNING if verdict.value is VerdictValue.NO else verdict.rating
     return FailureOutcome(rating, text, sentence)

@@ -171,7 +171,9 @@ def _warning_on_side_effects(difference: Difference, now: Margins, worse: Sequen
         raise AssertionError("a side effect that has grown, but doesn't exist")
     loss = _name_of_loss(worst)
     harm = "overload the rest of the cluster"
-    if effect.kind is SideEffectKind.STOPPED_VMS:
+    if effect.kind is SideEffectKind.OVERLOADED_NODE:
+        harm = "overload another node"
+    elif effect.kind is SideEffectKind.STOPPED_VMS:
         harm = f"interrupt {'more' if difference.earlier[effect] else 'other'} VMs"
     if_clause = capitalized(if_they_fail(now.cluster, worst.verdict.failure))
     explanation = f"{if_clause}, {reason_clause(now.cluster, reason)}."

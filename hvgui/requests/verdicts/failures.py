@@ -259,14 +259,9 @@ class FailureVerdicts:
             yield Reason(ReasonCode.NOT_CLUSTERED, unclustered)
         for node in failure.nodes:
             yield from (Reason(ReasonCode.PARTNERS_DOWN, vms) for vms in known_partners_on(self.cluster, node))
-        may_overload = self.peak.overload_at_most(failure.nodes) > self.cluster.load_watch.processors_limit
-        may_break_rules = any(map(self._has_rules, failed_vms))
-        if not (may_overload or may_break_rules):
-            return
-        placed = self.placement(failure, loss)
-        if may_overload and (overload := self.overload(failure, placed)):
+        if overload := self.overloaded_node(failure, loss):
             yield overload
-        if may_break_rules and placed is not None:
+        if any(map(self._has_rules, failed_vms)) and (placed := self.placement(failure, loss)) is not None:
             yield from self._broken_rules(failure, placed)
 
     def _find_known_faults(self, failure: Failure, loss: LossResult) -> Iterator[Reason]:
@@ -292,10 +287,14 @@ class FailureVerdicts:
             return self.spare.placement(*failure.nodes)
         return None
 
-    def overload(self, failure: Failure, placed: Mapping[VmId, NodeId] | None) -> Reason | None:
+    def overloaded_node(self, failure: Failure, loss: LossResult) -> Reason | None:
         """Return the busiest of the nodes that take over, if it's above the limit."""
+        limit = self.cluster.load_watch.processors_limit
+        if self.peak.overload_at_most(failure.nodes) <= limit:
+            return None
+        placed = loss.restarts if loss.offline else self.placement(failure, loss)
         busiest = self.peak.busiest(failure.nodes, placed)
-        if busiest and busiest.share > self.cluster.load_watch.processors_limit:
+        if busiest and busiest.share > limit:
             return busiest
         return None
 

@@ -110,7 +110,7 @@ def test_pinned_vms_hide_no_overload_after_a_failure(tmp_path: Path) -> None:
     assert "121 %" in answer.forecast
     row = answer.pictures[0].rows[0]
     assert (row.without_job.text, row.with_job.text) == (
-        "VM1 stays offline",
+        "VM1 stays offline, and a node is overloaded",  # 91 %
         "VM1 stays offline, and the rest is overloaded",
     )
     lab.ask("clone-vm", vm="VM4", name="COPY", then_start=True)
@@ -118,6 +118,25 @@ def test_pinned_vms_hide_no_overload_after_a_failure(tmp_path: Path) -> None:
     assert judge_again([answer], lab.world.cluster)[0].warns
     lab.ask("turn-off", vm="COPY")
     assert not judge_again([answer], lab.world.cluster)[0].warns
+
+
+@pytest.mark.parametrize(("percent", "warns"), [(10, False), (20, True)])
+def test_pinned_vm_hides_no_node_that_a_failure_overloads(tmp_path: Path, percent: int, warns: bool) -> None:
+    vm, week = measured_inventories.vm, measured_inventories.week
+    vms = (vm(1, "N1", 64), vm(2, "N1", 64), vm(3, "N2", 64))
+    percents = (1, 50, percent)
+    history = [week("VM.Cpu.Usage", number, lambda _, p=percent: p) for number, percent in enumerate(percents, 1)]
+    lab = Lab(measured_inventories.imported(measured_inventories.inventory(*vms, history=history), tmp_path).record)
+    lab.ask("set-owners", vm="VM1", possible_owners=["N1"])
+
+    answer = answer_on(lab.forecast("clone-vm", vm="VM3", name="COPY", then_start=True), FAILOVER)
+
+    # 50 % and twice 20 % fit on one node, but are above the limit of 85 %.
+    assert answer.warns is warns
+    assert ("would also overload another node" in answer.forecast) is warns
+    lab.ask("clone-vm", vm="VM3", name="COPY", then_start=True)
+    lab.run_until_idle()
+    assert any(finding.key == "overload:processors" for finding in lab.health().findings) is warns
 
 
 def test_load_of_a_vm_that_stays_down_overloads_nothing(tmp_path: Path) -> None:
