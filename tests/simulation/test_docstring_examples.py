@@ -25,7 +25,9 @@ def test_docstrings_have_examples() -> None:
     assert len(tests) >= 4
 
 
-@pytest.mark.parametrize("name", ["hvgui.cluster.results.brief", "hvgui.requests.verdicts.margins"])
+@pytest.mark.parametrize(
+    "name", ["hvgui.cluster.results.brief", "hvgui.lab.forecasts.judge", "hvgui.requests.verdicts.margins"]
+)
 def test_worked_example_runs_as_printed(name: str) -> None:
     result = doctest.testmod(importlib.import_module(name))
     assert result.attempted and not result.failed

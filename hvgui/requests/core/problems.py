@@ -25,12 +25,14 @@ TEMPORARY_CODES = frozenset({"node-busy", "busy"})
 NEEDS_CLUSTER = "needs-cluster"
 NOT_READ = "not-read"
 NOT_KNOWN = "not-known"
+NODE_SILENT = "node-silent"
 NOT_SIMULATED = "not-simulated"
 """The warning that the lab lacks what a request works on, because that wasn't read. It's accepted, and does nothing."""
 UNKNOWN_CODES = frozenset(
     {
         NOT_READ,
         NOT_KNOWN,
+        NODE_SILENT,
         NOT_SIMULATED,
         "files-not-read",
         "switch-not-read",

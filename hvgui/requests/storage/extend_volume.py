@@ -102,6 +102,13 @@ class LunExtension:
             footprint_bytes = self.in_pool.footprint_bytes + self.footprint_bytes
             yield self.cluster.pool.with_volume(replace(self.in_pool, footprint_bytes=footprint_bytes))
 
+    @property
+    def place(self) -> StoragePlace:
+        """The volume that grows, or else the LUN."""
+        if self.volume is None:
+            return StoragePlace(None, self.lun.id)
+        return StoragePlace(self.volume.id)
+
     def cluster_afterward(self) -> Cluster:
         """Return a copy of the cluster with the records that change."""
         after = self.cluster.fork()
@@ -248,6 +255,9 @@ class ExtendVolume(VolumeRequest, frozen=True, tag="extend-volume"):
         del volume
         return self.extension(cluster).problems()
 
+    def relieved_place(self, cluster: Cluster) -> StoragePlace | None:
+        return self.extension(cluster).place if self.volume in cluster.volumes else None
+
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         if self.volume in cluster.volumes:
             yield Effect(RequestAction.EXTEND_LUN, luns=(cluster.volumes[self.volume].lun,))
@@ -276,6 +286,9 @@ class ExtendLun(LunRequest, frozen=True, tag="extend-lun"):
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
         del lun
         return self.extension(cluster).problems()
+
+    def relieved_place(self, cluster: Cluster) -> StoragePlace | None:
+        return self.extension(cluster).place if self.lun in cluster.luns else None
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         if self.lun in cluster.luns:

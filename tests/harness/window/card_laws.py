@@ -15,8 +15,10 @@ from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.results.brief import Brief, Figure, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.gui.jobs.answers.draft_answer import find_trial
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.lab.forecasts.judge import own_warnings
 
 JOBS = ("MigrateJob", "AddDiskJob", "ImportJob", "MemoryJob", "MoveStorageJob", "NewVmJob")
 """By their names, so that a story only imports the dialogs that it opens."""
@@ -140,6 +142,17 @@ def _of_needed_memory(dialog: JobDialog, brief: Brief) -> Iterator[str]:
             yield "the memory that is called needed is below the guest's peak"
 
 
+def list_own_ratings(dialog: JobDialog) -> Iterator[str]:
+    """Yield what a dialog's words warn of although the judge doesn't. No other entrance would tell it."""
+    job = dialog.job
+    is_judged = job.is_judged and job.phase is JobPhase.DRAFTING and job.draft.can_be_sent
+    trial = find_trial(job) if is_judged and not job.draft.is_checking else None
+    if trial is None:
+        return
+    for warning in own_warnings(dialog.draft_brief(), *trial):
+        yield f"the window rates a draft by a rule of its own: {warning.key} {warning.text}"
+
+
 def watch_cards(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """The body of the fixture that fails a story if one of its cards has broken a law."""
     faults: dict[str, str] = {}
@@ -149,11 +162,13 @@ def watch_cards(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
         earlier = dialog.answer.brief
         show_answer(dialog)
         brief = dialog.answer.brief
-        if brief is not earlier and type(dialog.job).__name__ in JOBS:
-            for law in broken_laws(dialog, brief):
-                faults.setdefault(
-                    law, f"{dialog.windowTitle()}: {brief.text} {brief.figures_text} {brief.afterward_text}"
-                )
+        if brief is earlier:
+            return
+        laws = list(list_own_ratings(dialog))
+        if type(dialog.job).__name__ in JOBS:
+            laws += broken_laws(dialog, brief)
+        for law in laws:
+            faults.setdefault(law, f"{dialog.windowTitle()}: {brief.text} {brief.figures_text} {brief.afterward_text}")
 
     monkeypatch.setattr(JobDialog, "_show_answer", show_and_check)
     yield

@@ -44,7 +44,7 @@ class SentHarm(QObject):
         self._has_forecast = forecast is not None
         self._harm = (forecast or NO_HARM).beginning_at(self._job.bridge.time_ns)
         # The warnings of the checks are about the decision, which has been made. `SentAfterward` keeps the rest.
-        self._harm = replace(self._harm, caveats=(), unjudged=(), afterward=())
+        self._harm = replace(self._harm, caveats=(), unjudged=(), afterward=(), interruptions=())
         self._has_answer = False
         self._warned = {(entry.vm, entry.kind) for entry in self._harm.vms if not entry.is_lasting}
         self._seen_down.clear()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, caveats_of_many_moves
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
@@ -22,6 +23,15 @@ WITHOUT_MEMORY = "without-memory"
 def loses_stored_data(problem: Problem) -> bool:
     """Return whether a warning says that stored data is surely lost. Cutting the power only may lose unsaved work."""
     return problem.code == DATA_LOSS
+
+
+def untried_harm(requests: Sequence[Request], warnings: Sequence[Problem]) -> Harm:
+    """Return what is known of requests that have no trial, because they are too many or it has failed."""
+    return Harm(
+        is_complete=False,
+        loses_data=any(map(loses_stored_data, warnings)),
+        caveats=caveats_of_job(requests, warnings),
+    )
 
 
 def caveats_of_job(requests: Sequence[Request], problems: Sequence[Problem]) -> tuple[Remark, ...]:

@@ -115,7 +115,6 @@ def _find_harm(cluster: Cluster, draft: Forecast, first: ForecastRun, on_restart
     fails = draft.result in ("failed", "refused")
     if first.harm is not None:
         harm = replace(first.harm, fails=fails or first.harm.fails)
-        harm = replace(harm, caveats=(*caveats_of(on_restarts), *harm.caveats))
         # Further runs may have found a longer blackout than the first.
         return harm.with_vms((*draft.harm.vms, *harm.vms))
     # The other warnings of a failure announce what its forecast tells.

@@ -11,7 +11,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, file_bytes
 from hvgui.cluster.records.vms import VirtualMachine, VmState, beside_checkpoint_memory, memory_file_bytes
 from hvgui.cluster.results.time_range import duration_text
-from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of
 from hvgui.cluster.rules.storage.volume_space import known_room, places_of
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -21,6 +20,7 @@ from hvgui.engine.dynamic_memory import demand_of
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.answers.guessed_times import doubt_of
+from hvgui.lab.forecasts.answers.interruptions import interruption_text
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
 from hvgui.lab.messages.frames import MemoryCourse, SnapshotForecast
@@ -140,7 +140,7 @@ def forecast_snapshot_request(
         place=place_name,
         free_bytes=free_bytes,
         rests="" if snapshot is None else f"{vm.name} {rest_after(snapshot)}",
-        interrupts="" if isinstance(request, TakeSnapshot) else _interruption_text(world.cluster, vm),
+        interrupts="" if isinstance(request, TakeSnapshot) else interruption_text(world.cluster, vm),
         restores=restores,
     )
 
@@ -150,23 +150,6 @@ def _applied_snapshot(vm: VirtualMachine, request: Request) -> Snapshot | None:
         return None
     snapshot = request.snapshot if isinstance(request, ApplySnapshot) else vm.base_snapshot
     return by_id(vm.snapshots)[snapshot]
-
-
-def _interruption_text(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return what the clients of a VM notice when it returns to a snapshot, and so stops running."""
-    count = vm.clients.connections
-    noticed = []
-    if count and not counts_clients(cluster, (vm.id,)):
-        noticed.append("Its clients will be disconnected")
-    elif count == 1:
-        noticed.append("1 client connection will be lost")
-    elif count:
-        noticed.append(f"{count:,} client connections will be lost")
-    if vm.clients.video is not None:
-        noticed.append("its video stream will stop" if count else "Its video stream will stop")
-    if noticed and vm.state.holds_memory:
-        return f"{', and '.join(noticed)}."
-    return ""
 
 
 def _used_bytes(cluster: Cluster, vm_id: VmId) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -26,20 +27,28 @@ from hvgui.requests.vms.lifecycle import ResumeVm
 class PausedVmsTrial:
     """Tries to resume paused VMs. Make it before the requests, and call `note_end` as soon as they have ended.
 
-    It tries the paused VMs in `place`, for which the requests are meant, and among `helped`. Those that still have no
-    room only count in `place`. Other paused VMs don't count at all, because the requests change nothing for them.
+    It tries the paused VMs in `places`, for which the requests are meant, those that get more room, and those among
+    `helped`, which got it earlier. Those that still have no room only count in `places`. Other paused VMs don't count
+    at all, because the requests change nothing for them.
     """
 
-    def __init__(self, cluster: Cluster, place: StoragePlace | None, helped: Iterable[VmId]) -> None:
-        self._meant = set() if place is None else set(place.vms_in(cluster))
-        concerned = (cluster.vms[vm] for vm in self._meant.union(helped) if vm in cluster.vms)
-        self._paused = sorted(vm.id for vm in concerned if _is_paused_for_space(cluster, vm))
+    def __init__(self, start: Cluster, places: Iterable[StoragePlace], helped: Iterable[VmId] = ()) -> None:
+        """`start`: the cluster before the requests, which is never changed."""
+        self._start = start
+        self._meant = {vm for place in places for vm in place.vms_in(start)}
+        self._helped = self._meant.union(helped)
+        self._paused: list[VmId] = []
         self._trial: World | None = None
 
     def note_end(self, world: World) -> None:
         """Keep a copy, because the job's own forecast must not see a resume that nobody has asked for."""
-        if self._paused:
-            self._trial = world.fork()
+        paused = (vm for vm in self._start.vms.values() if _is_paused_for_space(self._start, vm))
+        self._paused = sorted(vm.id for vm in paused if vm.id in self._helped or self._has_more_room(vm, world.cluster))
+        self._trial = world.fork() if self._paused else None
+
+    def _has_more_room(self, vm: VirtualMachine, cluster: Cluster) -> bool:
+        later = cluster.vms.get(vm.id)
+        return later is not None and _least_room_bytes(cluster, later) > _least_room_bytes(self._start, vm)
 
     def added_to(self, harm: Harm, is_late: Callable[[], bool]) -> Harm:
         """Return the job's harm with the paused VMs for which the room isn't enough, and those that can resume."""
@@ -86,11 +95,16 @@ def _pausing_again(world: World, vms: Sequence[VmId], at_end: Cluster) -> Iterat
 
 
 def _fullest_place(cluster: Cluster, vm: VirtualMachine) -> StoragePlace:
-    def room_bytes(place: StoragePlace) -> float:
-        known_bytes = known_room(cluster, place)
-        return math.inf if known_bytes is None else known_bytes
+    return min(places_of(cluster, growing_disks(vm)), key=partial(_room_bytes, cluster), default=StoragePlace())
 
-    return min(places_of(cluster, growing_disks(vm)), key=room_bytes, default=StoragePlace())
+
+def _least_room_bytes(cluster: Cluster, vm: VirtualMachine) -> float:
+    return _room_bytes(cluster, _fullest_place(cluster, vm))
+
+
+def _room_bytes(cluster: Cluster, place: StoragePlace) -> float:
+    known_bytes = known_room(cluster, place)
+    return math.inf if known_bytes is None else known_bytes
 
 
 def _is_paused_for_space(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import LoadCurve
-from hvgui.cluster.results.harm_answer import ANYWAY, DATA_LOSS, HARM
+from hvgui.cluster.results.harm_answer import ANYWAY, DATA_LOSS, HARM, find_redundancy_note
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB
@@ -121,9 +121,11 @@ def test_checkpoint_that_is_taken_first_keeps_the_data():
     assert (found.brief.rating, found.harm.loses_data) == (Rating.WARNING, False)
 
 
-def test_lost_redundancy_is_a_warning_for_a_setting_and_a_note_for_a_job():
+def test_lost_redundancy_is_a_note_for_a_pause_as_for_a_drain():
     record = small_record((small_vm(0, 0), small_vm(1, 1)), nodes=2)
-    assert _forecast(PauseNode(NodeId(0)), record).brief.rating.is_trouble
+    paused = _forecast(PauseNode(NodeId(0)), record).brief
+    assert paused.rating is Rating.GOOD
+    assert find_redundancy_note(paused) is not None
     drain = _forecast(DrainNode(NodeId(0)), record)
     assert drain.brief.rating is Rating.GOOD
     assert with_redundancy_as_warning(drain.brief, drain.consequences).rating.is_trouble

@@ -124,7 +124,7 @@ class DrivesJob(RequestJob):
 
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING:
-            return PreviewQuestion(self.draft.requests, (PoolBytesLeft(),), helped=self.helped_vms())
+            return PreviewQuestion(self.draft.requests, (PoolBytesLeft(),))
         if self.phase is JobPhase.RUNNING:
             return PreviewQuestion((), (PoolBytesLeft(),))
         return None

@@ -1,0 +1,66 @@
+"""The card of a draft: its dialog's words, with the judge's color and warnings."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.brief import PENDING, Brief
+from hvgui.cluster.results.harm import NO_HARM, Harm
+from hvgui.cluster.results.harm_answer import remark_with, with_quiet_line, with_redundancy_second
+from hvgui.cluster.results.rating import NEUTRAL
+from hvgui.cluster.results.slow_disks import SLOW_DISKS
+from hvgui.gui.jobs.answers.unknowns import with_unknowns
+from hvgui.gui.jobs.draft import ALREADY_SO_CODES, Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.answers.job_caveats import untried_harm
+from hvgui.lab.forecasts.judge import judge, with_left_out
+from hvgui.requests.core.problems import blockers
+
+
+def draft_answer(job: Job[Any], words: Brief) -> Brief:
+    """Return the answer on a job's draft. One that can't be sent has only its refusal, which is in its `words`."""
+    draft: Draft = job.draft
+    if draft.is_checking:
+        return _while_waiting(words)
+    if not draft.can_be_sent:
+        return _without_requests(draft, words)
+    trial = find_trial(job)
+    if trial is None:
+        return _while_waiting(words)
+    answer = with_redundancy_second(judge(*trial, words))
+    # Who notices is worth the quiet line.
+    wait = remark_with(answer, SLOW_DISKS)
+    if wait is not None and not answer.outcome:
+        return with_quiet_line(answer, wait)
+    return answer
+
+
+def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:
+    """Return what the judge needs of a draft that can be sent. None: that is still being calculated."""
+    harm = job.forecast_harm()
+    if harm is None:
+        return None
+    draft: Draft = job.draft
+    if harm is NO_HARM:
+        harm = untried_harm(draft.requests, draft.warnings)
+    preview = job.forecast.preview if job.forecast.is_current else None
+    worse = Assessment() if preview is None else preview.consequences
+    return with_left_out(harm, draft.partial_refusals), worse
+
+
+def _while_waiting(words: Brief) -> Brief:
+    """Return only the figures and the details. A sentence could promise what the judgment takes back."""
+    sentence = words.sentence if words.code == PENDING else tr("Checking what this does to the cluster...")
+    figures = tuple(replace(figure, rating=None) for figure in words.figures)
+    return Brief(sentence, code=PENDING, figures=figures, details=words.details)
+
+
+def _without_requests(draft: Draft, words: Brief) -> Brief:
+    refusals = blockers(draft.problems)
+    if refusals and all(problem.code in ALREADY_SO_CODES for problem in refusals):
+        return replace(words, rating=NEUTRAL)
+    return with_unknowns(words, draft.unknowns)

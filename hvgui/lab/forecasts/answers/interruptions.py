@@ -1,0 +1,41 @@
+"""What the clients of a VM lose when it returns to a checkpoint. Its stop was asked for, but isn't the purpose."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.harm import INTERRUPTS
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
+
+
+def list_interruptions(cluster: Cluster, requests: Iterable[Request]) -> Iterator[Remark]:
+    """Yield a warning for each VM whose clients notice its return."""
+    for request in requests:
+        vm = request.vm_in(cluster)
+        if vm is None or not isinstance(request, ApplySnapshot | RevertVm):
+            continue
+        if text := interruption_text(cluster, vm):
+            yield Remark(Rating.WARNING, text, INTERRUPTS, vm.name)
+
+
+def interruption_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return what the clients of a VM notice when it returns to a snapshot, and so stops running."""
+    count = vm.clients.connections
+    noticed = []
+    if count and not counts_clients(cluster, (vm.id,)):
+        noticed.append("Its clients will be disconnected")
+    elif count == 1:
+        noticed.append("1 client connection will be lost")
+    elif count:
+        noticed.append(f"{count:,} client connections will be lost")
+    if vm.clients.video is not None:
+        noticed.append("its video stream will stop" if count else "Its video stream will stop")
+    if noticed and vm.state.holds_memory:
+        return f"{', and '.join(noticed)}."
+    return ""
