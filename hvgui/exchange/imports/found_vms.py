@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 import msgspec
 
@@ -16,7 +17,7 @@ from hvgui.cluster.rules.consistency import MAX_FIGURE, is_valid_region, out_of_
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import MIB, TIB, format_bytes, one_line
 from hvgui.requests.core.console import as_one_line
-from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.problems import Problem, blockers, warning
 
 MAX_VCPUS = 2_048
 MIN_MEMORY = 1 * MIB
@@ -120,6 +121,20 @@ class ScanResult(msgspec.Struct, frozen=True):
         return (*self.problems, *(problem for machine in self.machines for problem in machine.problems))
 
 
+class _Entry(NamedTuple):
+    """A problem of a VM whose name may not have been read yet."""
+
+    code: str
+    message: str
+    remedy: str
+    blocks: bool
+
+    def as_problem(self, vm_name: str) -> Problem:
+        if self.blocks:
+            return Problem(self.code, self.message, self.remedy)
+        return warning(self.code, self.message, self.remedy, subject=vm_name)
+
+
 class ImportNotes:
     """Collects problems and assumptions about one VM."""
 
@@ -127,17 +142,17 @@ class ImportNotes:
     """Further entries are only counted."""
 
     def __init__(self) -> None:
-        self._problems: dict[str, Problem] = {}
+        self._entries: dict[tuple[str, str], _Entry] = {}
         self._assumed: dict[str, None] = {}
         self._dropped_count = 0
 
     def block(self, code: str, message: str, remedy: str) -> None:
         """Add a problem that prevents the import."""
-        self._add(Problem(code, message, remedy))
+        self._add(_Entry(code, message, remedy, blocks=True))
 
     def doubt(self, code: str, message: str, remedy: str) -> None:
         """Add a warning. `remedy` says what was done instead, or what to do."""
-        self._add(Problem(code, message, remedy, Severity.WARNING))
+        self._add(_Entry(code, message, remedy, blocks=False))
 
     def assume(self, sentence: str) -> None:
         """Add an assumption about something that the file doesn't contain."""
@@ -148,20 +163,20 @@ class ImportNotes:
         if names := list(dict.fromkeys(one_line(part)[:60] for part in parts)):
             self.assume(f"{vm_name}: the VM works without what was left out: {list_names(names, 20)}.")
 
-    def _add(self, problem: Problem) -> None:
-        text = str(problem)
-        if text in self._problems or len(self._problems) < self.MOST or problem.severity is Severity.BLOCKER:
-            self._problems.setdefault(text, problem)
+    def _add(self, entry: _Entry) -> None:
+        sentences = (entry.message, entry.remedy)
+        if sentences in self._entries or len(self._entries) < self.MOST or entry.blocks:
+            self._entries.setdefault(sentences, entry)
         else:
             self._dropped_count += 1
 
-    @property
-    def problems(self) -> tuple[Problem, ...]:
+    def problems_of(self, vm_name: str) -> tuple[Problem, ...]:
         """Return all problems, the most serious first."""
-        problems = sorted(self._problems.values(), key=lambda problem: problem.severity is not Severity.BLOCKER)
+        entries = sorted(self._entries.values(), key=lambda entry: not entry.blocks)
+        problems = [entry.as_problem(vm_name) for entry in entries]
         if self._dropped_count:
             text = f"There are {self._dropped_count:,} more warnings of this type."
-            problems.append(Problem("more", text, severity=Severity.WARNING))
+            problems.append(warning("more", text, subject=vm_name))
         return tuple(problems[: 2 * self.MOST])
 
     @property

@@ -68,7 +68,7 @@ def read_exported_vm(file: Path, root: Element, folder: Path, text: str, *, brin
     vm = _without_pass_through_disks(without_cluster_references(exported.machine), notes)
     vm = _with_later_edits(vm, root, notes)
     with_value_blockers(vm, notes, file.name)
-    if any(problem.code == "impossible" for problem in notes.problems):
+    if any(problem.code == "impossible" for problem in notes.problems_of(vm.name)):
         disks: tuple[FoundDisk, ...] = ()
     else:
         disks = _DiskFileChecker(exported, vm, folder, notes).check()
@@ -88,7 +88,7 @@ def read_exported_vm(file: Path, root: Element, folder: Path, text: str, *, brin
         preferred_owners=tuple(map(_short_name, exported.preferred_owners[:64])),
         possible_owners=possible_owners,
         migration_networks=tuple(map(_short_name, exported.migration_networks[:64])),
-        problems=notes.problems,
+        problems=notes.problems_of(vm.name),
         assumed=notes.assumed,
     )
 

@@ -142,7 +142,7 @@ def read_hyper_v_vm(given: ConfigurationFiles) -> FoundVm:
         file=str(given.file),
         disks=tuple(collector.found_disks.values()),
         networks=adapters_of(given.root)[1],
-        problems=notes.problems,
+        problems=notes.problems_of(vm.name),
         assumed=notes.assumed,
     )
 

@@ -39,7 +39,7 @@ from hvgui.exchange.imports.source_files import (
 )
 from hvgui.exchange.inventory.format.powershell_json import Value, as_number, clean_text
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.requests.core.problems import Problem, Severity
+from hvgui.requests.core.problems import Problem, warning
 
 _DEFAULT_BYTES = 127 * GIB
 _DISK_SOURCE_ATTRIBUTES = ("file", "dev", "volume", "name", "dir")
@@ -103,7 +103,7 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
         file=str(file),
         disks=found_disks,
         networks=tuple(one_line(network)[:LONGEST_NAME] for network in networks),
-        problems=notes.problems,
+        problems=notes.problems_of(vm.name),
         assumed=notes.assumed,
     )
 
@@ -298,14 +298,14 @@ def read_proxmox_vms(file: Path, rows: list[_Row]) -> ScanResult:
         (len(qemu_rows) - len(vm_rows), "template", "templates"),
         (max(0, len(vm_rows) - MAX_MACHINES), "virtual machine", "virtual machines"),
     )
-    problems = tuple(_left_out(count, singular, plural) for count, singular, plural in left_out if count)
+    problems = tuple(_left_out(file, count, singular, plural) for count, singular, plural in left_out if count)
     vms = tuple(_proxmox_vm(file, row) for row in vm_rows[:MAX_MACHINES])
     return ScanResult(str(file), vms, problems)
 
 
-def _left_out(count: int, singular: str, plural: str) -> Problem:
+def _left_out(file: Path, count: int, singular: str, plural: str) -> Problem:
     text = f"{count:,} {singular} was left out." if count == 1 else f"{count:,} {plural} were left out."
-    return Problem("left-out", text, severity=Severity.WARNING)
+    return warning("left-out", text, subject=file.name)
 
 
 def _proxmox_vm(file: Path, row: _Row) -> FoundVm:
@@ -344,7 +344,7 @@ def _proxmox_vm(file: Path, row: _Row) -> FoundVm:
         file=str(file),
         disks=(FoundDisk(disk.path, disk.name, size_bytes=disk.size_bytes, is_unread=True),),
         owner=one_line(clean_text(row.get("node"), LONGEST_NAME)),
-        problems=notes.problems,
+        problems=notes.problems_of(vm.name),
         assumed=notes.assumed,
     )
 

@@ -51,7 +51,7 @@ from hvgui.exchange.imports.source_files import (
 )
 from hvgui.exchange.recognition import is_tar_archive
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.requests.core.problems import Problem, Severity
+from hvgui.requests.core.problems import warning
 
 PROCESSORS = 3
 MEMORY = 4
@@ -128,7 +128,7 @@ def _with_unused_disk_warning(machines: list[FoundVm], envelope: Envelope) -> li
     else:
         text = f"The file has {len(unused):,} disks that no VM uses: {named}."
         remedy = "The disks were left out."
-    problem = Problem("unused-disk", text, remedy, Severity.WARNING)
+    problem = warning("unused-disk", text, remedy, subject=named)
     return [replace(machines[0], problems=(*machines[0].problems, problem)), *machines[1:]]
 
 
@@ -180,7 +180,7 @@ class _SystemReader:
             file=str(self._file),
             disks=tuple(self._found_disks),
             networks=networks,
-            problems=notes.problems,
+            problems=notes.problems_of(vm.name),
             assumed=notes.assumed,
         )
 

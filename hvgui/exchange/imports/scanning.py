@@ -53,7 +53,7 @@ from hvgui.exchange.recognition import (
 )
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import describe_disk
-from hvgui.requests.core.problems import Problem, Severity
+from hvgui.requests.core.problems import Problem, warning
 
 MAX_MACHINES = 1_000
 """The maximum number of VMs in a cluster of the platform."""
@@ -249,7 +249,7 @@ def _read_foreign_vm(path: Path, root: Element, folder: Path, *, alone: bool, da
         return vm
     text = f"Can't read the hvgui section of {one_line(path.name)}."
     remedy = "Only the Hyper-V configuration is imported, without the workload and memory contents."
-    problem = Problem("own-part", text, remedy, Severity.WARNING)
+    problem = warning("own-part", text, remedy, subject=vm.machine.name)
     return _with_problems(vm, (problem,))
 
 
@@ -357,4 +357,4 @@ def _with_id_warning(vm: FoundVm, guids: dict[str, str]) -> FoundVm:
         return vm
     text = f"{vm.machine.name} has the same unique ID as {existing_name} in this cluster."
     remedy = "Import it as a copy with a new ID, or remove the existing VM first."
-    return _with_problems(vm, (Problem("id-taken", text, remedy, Severity.WARNING),))
+    return _with_problems(vm, (warning("id-taken", text, remedy, subject=vm.machine.name),))

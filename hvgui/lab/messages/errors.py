@@ -9,6 +9,9 @@ from typing import TypeVar
 from hvgui.cluster.cluster import Cluster
 from hvgui.requests.core.problems import Problem, no_cluster_problem, warning
 
+_THE_LAB = "the lab"
+"""The subject of a warning about the open lab's file or history."""
+
 READ_ONLY = Problem("read-only", "This lab is read-only.", "Save it under another name to continue.")
 FOLLOWED = Problem(
     "followed-cluster", "This is only possible in a lab.", "Select Rehearse from here to open a lab of this moment."
@@ -18,7 +21,9 @@ STOPPED = Problem(
     "The simulation has stopped after an internal error.",
     "Open the lab again to continue from its last saved state.",
 )
-NOT_KEPT = warning("not-kept", "The change was made, but it can't be saved.", "Save the lab under another name.")
+NOT_KEPT = warning(
+    "not-kept", "The change was made, but it can't be saved.", "Save the lab under another name.", subject=_THE_LAB
+)
 IN_THE_PAST = Problem(
     "in-the-past",
     "The past can be viewed, but not changed.",
@@ -103,7 +108,7 @@ def no_such_branch(branch: int) -> Problem:
 def calculated_anew(mark: str) -> tuple[Problem, ...]:
     """Return the warning that a moment was calculated anew, or none if `mark` is empty."""
     if mark:
-        return (warning("calculated-anew", mark, "The stored history is kept."),)
+        return (warning("calculated-anew", mark, "The stored history is kept.", subject=_THE_LAB),)
     return ()
 
 

@@ -415,13 +415,16 @@ class HostRatings:
             stars = MIN_STARS
             explanation = f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
             if not any(problem.code == "not-read" for problem in problems):
-                problems = (*problems, warning("not-read", f"{explanation}.", gap_remedy(cluster, gap)))
+                problems = (
+                    *problems,
+                    warning("not-read", f"{explanation}.", gap_remedy(cluster, gap), subject=node_name(cluster, node)),
+                )
         if cause := self._outages.cause(machine, node):
             stars = MIN_STARS
             explanation = f"{cause}, so the virtual machine would have no connection to it"
             if not any(problem.code == _NETWORK_DOWN for problem in problems):
                 remedy = cluster.wording("Restore the network, or select another node.", on_host="Restore the network.")
-                problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy))
+                problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy, subject=machine.name))
         return Target(
             node,
             max(MIN_STARS, stars),

@@ -28,17 +28,17 @@ def unknown_cause_warnings(cluster: Cluster, vm: VirtualMachine) -> tuple[Proble
     """Warn before such a VM starts or resumes."""
     if vm.read_fault not in _STATES:
         return ()
-    return (_retry_warning(unknown_cause(cluster, vm)),)
+    return (_retry_warning(vm.name, unknown_cause(cluster, vm)),)
 
 
 def retry_warning(subject: str, state: str) -> Problem:
     """Return the warning that trying again only works because the lab lacks the cause."""
-    return _retry_warning(_sentence(subject, state))
+    return _retry_warning(subject, _sentence(subject, state))
 
 
-def _retry_warning(what_was_read: str) -> Problem:
+def _retry_warning(subject: str, what_was_read: str) -> Problem:
     text = f"{what_was_read} This works in the lab, but can fail again on the real cluster."
-    return warning(FAILED_WHEN_READ, text, FIND_CAUSE)
+    return warning(FAILED_WHEN_READ, text, FIND_CAUSE, subject=subject)
 
 
 def stays_down(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -44,7 +44,7 @@ def saved_by_drains_warnings(
             f"Drains will save {vm_names(after, saved)} instead of live migrating {plural(len(saved), 'it', 'them')}."
         )
         clients = f"In every patch night, {plural(len(saved), 'its', 'their')} clients may lose their connections."
-        yield warning("saved-by-drain", f"{text} {clients}", remedy)
+        yield warning("saved-by-drain", f"{text} {clients}", remedy, subject=vm_names(after, saved))
 
 
 def spare_network_warnings(cluster: Cluster, network: Network) -> Iterator[Problem]:
@@ -67,7 +67,9 @@ def _storage_network_warnings(before: Cluster, after: Cluster) -> Iterator[Probl
     others = (node for node in nodes if node.name not in already)
     for network, names in nodes_by_only_storage_network(after, others).items():
         text = f"{network.name} will be the only storage network of {list_names(names, 3)}."
-        yield warning("no-spare-network", f"{text} {WITHOUT_SPARE_STORAGE_NETWORK}", _KEEP_ITS_ROLE)
+        yield warning(
+            "no-spare-network", f"{text} {WITHOUT_SPARE_STORAGE_NETWORK}", _KEEP_ITS_ROLE, subject=network.name
+        )
 
 
 def _path_warnings(before: Cluster, after: Cluster) -> Iterator[Problem]:

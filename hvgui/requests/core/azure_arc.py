@@ -34,7 +34,7 @@ def network_atc_problems(cluster: Cluster) -> tuple[Problem, ...]:
     if not any(_runs_azure_local(node) for node in cluster.member_nodes):
         return ()
     text = "Azure Local supports changing the number and the networks of migrations only through Network ATC."
-    return (warning("network-atc", text, "Change them there on the real cluster."),)
+    return (warning("network-atc", text, "Change them there on the real cluster.", subject=cluster.name),)
 
 
 def arc_problems(cluster: Cluster, vm: VirtualMachine, limit: ArcLimit | None) -> tuple[Problem, ...]:

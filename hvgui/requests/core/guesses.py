@@ -15,7 +15,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.knowledge.assumptions import Assumption, LaterRelease, assume
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.requests.core.needs import UnreadFact
-from hvgui.requests.core.problems import NOT_KNOWN, TEMPORARY_CODES, Problem, Severity, blockers
+from hvgui.requests.core.problems import NOT_KNOWN, TEMPORARY_CODES, Problem, WarningProblem, blockers
 
 Check = Callable[[Cluster], tuple[Problem, ...]]
 
@@ -31,7 +31,7 @@ class GuessedRefusal(Problem, frozen=True, kw_only=True):
     """A sentence on what isn't known. Empty: the message says that."""
 
 
-class NotKnown(Problem, frozen=True, kw_only=True):
+class NotKnown(WarningProblem, frozen=True, kw_only=True):
     """The warning that takes the place of a guessed refusal."""
 
     refusal: GuessedRefusal
@@ -85,8 +85,7 @@ def _check_with_assumption(cluster: Cluster, guessed: GuessedRefusal, check: Che
         NOT_KNOWN,
         f"{question} The lab assumes that {guessed.instead.clause(cluster)}.",
         f"Look that up first, or read the {cluster.noun} again.",
-        Severity.WARNING,
-        guessed.subject,
+        subject=guessed.instead.subject_in(cluster),
         refusal=guessed,
     )
     repeats = [other for other in problems if isinstance(other, UnreadFact) and other.refusal_code == guessed.code]

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.requests.core.problems import NOT_READ, Problem, Severity
+from hvgui.requests.core.problems import NOT_READ, UNNAMED, WarningProblem
 
 Facts = Mapping[Topic, tuple[str, ...]]
 """Kinds of facts, each with the codes of the problems that a bad value of it would bring."""
@@ -58,7 +58,7 @@ class JobBlindSpot(NamedTuple):
     """Whether another reading could tell it. All of these share one entry under Not checked."""
 
 
-class UnreadFact(Problem, frozen=True, kw_only=True):
+class UnreadFact(WarningProblem, frozen=True, kw_only=True):
     """The warning that a request's answer is unknown, because these facts weren't read."""
 
     gaps: tuple[FactGap, ...] = ()
@@ -73,10 +73,10 @@ class UnreadFact(Problem, frozen=True, kw_only=True):
 
 
 def unread_warning(
-    message: str, remedy: str, *gaps: FactGap, code: str = NOT_READ, doubted_code: str = ""
+    message: str, remedy: str, *gaps: FactGap, subject: str, code: str = NOT_READ, doubted_code: str = ""
 ) -> UnreadFact:
     """Return the warning of a check that words an unknown itself."""
-    return UnreadFact(code, message, remedy, Severity.WARNING, gaps=gaps, doubted_code=doubted_code)
+    return UnreadFact(code, message, remedy, subject=subject or UNNAMED, gaps=gaps, doubted_code=doubted_code)
 
 
 def gap_of_vm(topic: Topic, vm: VirtualMachine) -> FactGap:

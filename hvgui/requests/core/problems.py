@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterable, Sequence
 from operator import attrgetter
+from typing import ClassVar
 
 import msgspec
 
@@ -57,6 +58,9 @@ PEAK_ABOVE_MEANS = "peak-above-means"
 CHECKPOINT_MEMORY = "checkpoint-memory"
 """The codes of three warnings that are only information, and color no answer."""
 
+UNNAMED = "(no name)"
+"""The subject of a warning about a new object, whose form is checked before a name was entered."""
+
 
 class Severity(enum.Enum):
     """Whether a problem refuses the request (a blocker) or is only a warning."""
@@ -66,16 +70,19 @@ class Severity(enum.Enum):
 
 
 class Problem(msgspec.Struct, frozen=True):
-    """One problem. `message` says what is wrong with which object and why, and `remedy` what to do."""
+    """One problem. `message` says what is wrong with which object and why, and `remedy` what to do.
+
+    It refuses the request, unless it's a `WarningProblem`.
+    """
 
     code: str
     message: str
     remedy: str = ""
-    severity: Severity = Severity.BLOCKER
     subject: str = ""
-    """The name of the object that a warning is about. Empty: the request as a whole."""
+    """The name of the object that it's about. Only a refusal may have none: it's about the request as a whole."""
     margin: MarginKey | None = None
     """The resource and the object that it warns of, if the row Afterward can speak of the same."""
+    severity: ClassVar[Severity] = Severity.BLOCKER
 
     def __str__(self) -> str:
         return f"{self.message} {self.remedy}".rstrip()
@@ -86,27 +93,51 @@ class Problem(msgspec.Struct, frozen=True):
         return self.code
 
 
-class KnownFault(Problem, frozen=True):
-    """A finding of Health endangers the request. The code is the finding's kind, and the subject its key."""
+class WarningProblem(Problem, frozen=True, kw_only=True):
+    """A problem that doesn't refuse the request. Its code and its subject tell it from every other warning."""
+
+    subject: str
+    """The name of the VM, node, volume, disk or network that it's about, or else that of the cluster."""
+    severity: ClassVar[Severity] = Severity.WARNING
+
+    def __post_init__(self) -> None:
+        if not self.code or not self.subject:
+            raise ValueError(f"A warning needs a code and a subject: {self.message}")
 
 
-class GrowthOfOthers(Problem, frozen=True):
+class KnownFault(WarningProblem, frozen=True):
+    """A finding of Health endangers the request. The code is the finding's kind, and the subject its first object."""
+
+
+class GrowthOfOthers(WarningProblem, frozen=True):
     """A place is overcommitted, although the job's own disks fit at their full size. That colors no answer."""
 
 
-class StopsScript(Problem, frozen=True):
+class StopsScript(WarningProblem, frozen=True):
     """The lab carries the request out, but its script will stop on the real cluster. That makes the answer red."""
 
 
-def warning(code: str, message: str, remedy: str = "", *, subject: str = "") -> Problem:
+def warning(code: str, message: str, remedy: str = "", *, subject: str, margin: MarginKey | None = None) -> Problem:
     """Return a problem that doesn't refuse the request."""
-    return Problem(code, message, remedy, Severity.WARNING, subject)
+    return WarningProblem(code, message, remedy, subject=subject or UNNAMED, margin=margin)
+
+
+def as_warning(problem: Problem, subject: str) -> Problem:
+    """Return a refusal as a warning about `subject`, for a request that it doesn't stop. A warning stays as it is."""
+    if isinstance(problem, WarningProblem):
+        return problem
+    return warning(problem.code, problem.message, problem.remedy, subject=subject, margin=problem.margin)
+
+
+def as_refusal(problem: Problem) -> Problem:
+    """Return a warning as a refusal, for a request that mustn't take its risk."""
+    return Problem(problem.code, problem.message, problem.remedy, problem.subject, problem.margin)
 
 
 def space_warning(cluster: Cluster, place: StoragePlace, message: str, remedy: str, code: str = LITTLE_ROOM) -> Problem:
     """Return a warning on the space of a place."""
     margin = MarginKey(StandingQuestion.SPACE, place=place)
-    return Problem(code, message, remedy, Severity.WARNING, place.name_in(cluster), margin)
+    return warning(code, message, remedy, subject=place.name_in(cluster), margin=margin)
 
 
 def no_cluster_problem(cluster: Cluster, subject: str = "This") -> Problem:

@@ -25,7 +25,7 @@ from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.core.guesses import unless_guessed
-from hvgui.requests.core.problems import KnownFault, Problem, Severity, blockers
+from hvgui.requests.core.problems import KnownFault, Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.drives import full_pool_findings, two_copies_findings, weak_drive_findings
 from hvgui.requests.findings.faults import fault_findings
@@ -201,7 +201,7 @@ def _warning(kind: str, findings: Sequence[HealthFinding]) -> FindingWarning:
     if others:
         names = dict.fromkeys(finding.objects[0].name for finding in others)
         message += f" Health has the same finding for {list_names(list(names))}."
-    problem = KnownFault(kind, message, first.fix.advice, Severity.WARNING, first.key)
+    problem = KnownFault(kind, message, first.fix.advice, subject=first.subject)
     if kind == "volume-full":
         subject = first.objects[0]
         place = StoragePlace(VolumeId(subject.id)) if subject.kind == "volume" and not others else None

@@ -15,13 +15,13 @@ from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.knowledge.gap_index import may_lack_facts
-from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_phrase, gap_remedy
+from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_phrase, gap_remedy, gap_subject
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.needs import JobBlindSpot, Needs, UnreadFact
-from hvgui.requests.core.problems import NOT_READ, Problem, Severity, capitalized
+from hvgui.requests.core.problems import NOT_READ, Problem, capitalized
 from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.findings.action_needs import needs_of
 from hvgui.requests.findings.blind_spots import blind_spots_of, logged_errors_of, subjects_of
@@ -102,7 +102,7 @@ def _warning(cluster: Cluster, alike: Sequence[MissingFact]) -> JoinedUnknown:
         NOT_READ,
         message,
         gap_remedy(cluster, first),
-        Severity.WARNING,
+        subject=gap_subject(cluster, first),
         gaps=tuple(replace(gap, notes=()) for gap in (first, *others)),
         refusal_code="memory" if is_of_memory else "",
     )

@@ -11,6 +11,7 @@ from typing import Literal
 import msgspec
 
 from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.results.time_range import TimeRange
@@ -89,6 +90,11 @@ class HealthFinding(msgspec.Struct, frozen=True):
             return self.endangers_instead
         check = check_of(self.key)
         return check.endangered_by(kind_in_table(self.key)) if check else ()
+
+    @property
+    def subject(self) -> str:
+        """Return the name of the object that a warning of it is about."""
+        return self.objects[0].name if self.objects else THE_CLUSTER
 
     @property
     def vms(self) -> set[VmId]:

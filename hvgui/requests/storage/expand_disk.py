@@ -67,7 +67,7 @@ from hvgui.requests.core.powershell import (
     stop_if,
     whole_megabytes,
 )
-from hvgui.requests.core.problems import NOT_READ, Problem, Severity, blockers, warning
+from hvgui.requests.core.problems import NOT_READ, Problem, blockers, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.storage.disks import HardwareRequest
 
@@ -188,7 +188,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         if option.is_known and 0 <= option.left_bytes < ahead_bytes:
             text = overcommitted_text(option.name, ahead_bytes, option.left_bytes)
             own_growth_bytes = max(0, disk.size_bytes - disk.file_bytes) + added_growth_bytes
-            yield overcommitted_warning(place, text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
+            yield overcommitted_warning(cluster, place, text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
 
     def _not_larger_problem(self, cluster: Cluster, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
         smaller_bytes = self.size_bytes // 2 // MIB * MIB
@@ -241,7 +241,7 @@ def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine, disk: VirtualDis
         text = f"The size of {disk.name} may not have been read, so it isn't known by how much it grows."
         remedy = f"Look that up first, or read the {cluster.noun} again."
         gap = gap_of_vm(Topic.DISK_SIZES, vm)
-        yield UnreadFact(NOT_READ, text, remedy, Severity.WARNING, gaps=(gap,), refusal_code="size")
+        yield UnreadFact(NOT_READ, text, remedy, subject=disk.name, gaps=(gap,), refusal_code="size")
 
 
 def _guest_step(vm: VirtualMachine, contents: DiskContents) -> str:

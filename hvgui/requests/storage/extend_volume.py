@@ -35,7 +35,13 @@ from hvgui.requests.core.problems import (
     warning,
 )
 from hvgui.requests.core.request import node_names
-from hvgui.requests.storage.pool import LARGE_VOLUME, MAX_ADVISED_BYTES, OVERCOMMITTED, POOL_SPACE_UNKNOWN, uses_reserve
+from hvgui.requests.storage.pool import (
+    MAX_ADVISED_BYTES,
+    large_volume_warning,
+    overcommitted_pool_warning,
+    unknown_pool_space_warning,
+    uses_reserve,
+)
 from hvgui.requests.storage.sans import LunRequest
 from hvgui.requests.storage.shared_volumes import MAX_LUN_BYTES, VolumeRequest, upgrade_warnings
 
@@ -159,12 +165,12 @@ class LunExtension:
     def _pool_problems(self, volume: PoolVolume) -> Iterator[Problem]:
         most_bytes = self.largest_bytes(with_reserve=True)
         if not self.is_pool_space_known:
-            yield POOL_SPACE_UNKNOWN
+            yield unknown_pool_space_warning(self.name)
         elif volume.is_thin:
             if self.new_bytes > most_bytes:
-                yield OVERCOMMITTED
+                yield overcommitted_pool_warning(self.name)
             elif self.new_bytes > (usable_bytes := self.largest_bytes()):
-                yield uses_reserve(usable_bytes if usable_bytes > self.old_bytes else 0)
+                yield uses_reserve(self.name, usable_bytes if usable_bytes > self.old_bytes else 0)
         elif self.new_bytes > most_bytes:
             needs, has = format_compared_bytes(self.footprint_bytes, unallocated_bytes(self.cluster.pool))
             text = f"Can't extend {self.name}: its copies need another {needs}, and the pool has {has} left."
@@ -173,9 +179,9 @@ class LunExtension:
                 remedy = f"Enter less than {format_bytes(most_bytes)}, or add drives."
             yield Problem("no-room", text, remedy)
         elif self.new_bytes > (usable_bytes := self.largest_bytes()):
-            yield uses_reserve(usable_bytes if usable_bytes > self.old_bytes else 0)
+            yield uses_reserve(self.name, usable_bytes if usable_bytes > self.old_bytes else 0)
         if self.new_bytes > MAX_ADVISED_BYTES:
-            yield LARGE_VOLUME
+            yield large_volume_warning(self.name)
 
     @property
     def virtual_disk(self) -> str:

@@ -155,7 +155,11 @@ class CreatePartition(GuestDiskRequest, frozen=True, tag="create-partition"):
         problems.extend(_access_problems(vm, self.letter, self.mount_path))
         if not self.letter and not self.mount_path:
             problems.append(
-                warning("no-letter", "Without a drive letter or a folder, the volume isn't visible in the guest.")
+                warning(
+                    "no-letter",
+                    "Without a drive letter or a folder, the volume isn't visible in the guest.",
+                    subject=vm.name,
+                )
             )
         return tuple(problems)
 

@@ -189,7 +189,10 @@ def test_the_crash_of_its_own_node_comes_before_the_checks_and_the_code(carried,
 def test_only_a_refusal_is_decisive_and_a_warning_of_too_little_memory_counts(carried):
     (refusal,) = repeat_checks(StartVm(1), carried.cluster)[1]
     assert refusal.is_decisive
-    warnings = (warning("gives-way", "It needs 8 GB."), warning("anti-affinity", "They share a node."))
+    warnings = (
+        warning("gives-way", "It needs 8 GB.", subject="VM00"),
+        warning("anti-affinity", "They share a node.", subject="VM00"),
+    )
     checked = SimpleNamespace(check=lambda _: warnings)
     with mock.patch("hvgui.real_cluster.steps.repeated_checks._find_dangers_to_data", return_value=[]):
         assert repeat_checks(checked, carried.cluster)[1] == (FoundProblem(("gives-way",), "It needs 8 GB."),)

@@ -180,7 +180,9 @@ def test_nothing_is_sent_after_a_hiccup_if_there_is_another_reason_to_stop(carri
     elif end == "stop waiting":
         carried.gate.stop_waiting(carried.gate.steps[0].sent.id)
     else:
-        monkeypatch.setattr(SetProcessors, "problems_of", lambda *_: (warning("new", "Its disk is damaged."),))
+        monkeypatch.setattr(
+            SetProcessors, "problems_of", lambda *_: (warning("new", "Its disk is damaged.", subject="VM00"),)
+        )
     last = carried.finish()
     assert list_sent_kinds(carried) == ONE_TURN[:1]
     assert last.offers_start and real_first(carried).state is VmState.OFF

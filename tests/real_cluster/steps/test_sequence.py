@@ -237,7 +237,7 @@ def test_a_vm_that_was_left_off_is_back_before_the_next_one_stops(carried, monke
 )
 def test_a_vm_that_stays_off_is_named(carried, monkeypatch, is_selected, circumstance, is_started, is_named):
     def warn(_request, _cluster, vm):
-        return (warning(FAILED_WHEN_READ, "It has failed."),) if vm.id == SECOND else ()
+        return (warning(FAILED_WHEN_READ, "It has failed.", subject="VM00"),) if vm.id == SECOND else ()
 
     left = leave_off(carried, SECOND)
     if circumstance == "dismissed":
@@ -335,7 +335,7 @@ def test_a_crowded_node_only_starts_the_vm_if_another_node_is_the_cause(tmp_path
 @pytest.mark.parametrize(("warned_vm", "sent_count"), [(FIRST, 2), (SECOND, 3)])
 def test_a_new_warning_about_a_start_holds_back_that_vm(carried, monkeypatch, warned_vm, sent_count):
     def warn(_request, _cluster, vm):
-        return (warning("new", "Its disk is damaged."),) if vm.id == warned_vm else ()
+        return (warning("new", "Its disk is damaged.", subject="VM00"),) if vm.id == warned_vm else ()
 
     send_change(carried, FIRST, SECOND)
     monkeypatch.setattr(StartVm, "further_problems", warn)
@@ -345,7 +345,7 @@ def test_a_new_warning_about_a_start_holds_back_that_vm(carried, monkeypatch, wa
 
 
 def test_an_accepted_fault_does_not_cover_one_of_another_kind(carried, monkeypatch):
-    fault = warning("restart-pending", "Something is wrong.")
+    fault = warning("restart-pending", "Something is wrong.", subject="VM00")
     faults = [fault]
     monkeypatch.setattr(StartVm, "further_problems", lambda *_: tuple(faults))
     send_change(carried, FIRST)

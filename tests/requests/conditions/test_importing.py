@@ -75,7 +75,12 @@ CASES = (
     Case("I1", REFUSED, "configuration version 12.0", vm_with(version=12.0)),
     Case("I1", WARNED, "5.0, is too old", vm_with(version=5.0)),
     Case("I2", WARNED, "no switch named Elsewhere", export_with(networks=("Elsewhere",))),
-    Case("I3", WARNED, "pass-through disks", export_with(problems=(warning("pass-through", "It was left out."),))),
+    Case(
+        "I3",
+        WARNED,
+        "pass-through disks",
+        export_with(problems=(warning("pass-through", "It was left out.", subject="VM00"),)),
+    ),
     Case("I4", REFUSED, "200 virtual processors", vm_with(vcpus=200), fix="Reduce processors to"),
     Case("I4", REFUSED, "512 GB of memory", with_too_much_memory),
     Case("I4", REFUSED, "checkpoint 'Large'", with_larger_checkpoint),

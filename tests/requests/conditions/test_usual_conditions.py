@@ -51,7 +51,7 @@ def test_sound_cluster_passes(cluster, name):
 @pytest.mark.parametrize("name", REQUESTS)
 def test_problem_without_a_row_is_listed_first(cluster, name):
     request = REQUESTS[name](cluster, _running_vm(cluster))
-    lines = what_was_checked(cluster, request, [warning("new-kind", "Something is odd.")]).lines
+    lines = what_was_checked(cluster, request, [warning("new-kind", "Something is odd.", subject="VM00")]).lines
     assert lines[:2] == ("Not met", "Something is odd.")
 
 

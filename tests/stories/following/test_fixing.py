@@ -146,7 +146,9 @@ def test_a_vm_that_was_left_off_stays_in_view_until_that_is_dismissed(admin, qtb
 
     assert list_commands() == ["vm.start", DISMISS_FAILURE]
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(StartVm, "further_problems", lambda *_: (warning(WRITES_TO_PARENT, "It would do damage."),))
+        patch.setattr(
+            StartVm, "further_problems", lambda *_: (warning(WRITES_TO_PARENT, "It would do damage.", subject="VM00"),)
+        )
         assert list_commands() == [DISMISS_FAILURE]
     row.dismiss_button.click()
     qtbot.waitUntil(lambda: not row.isVisible())

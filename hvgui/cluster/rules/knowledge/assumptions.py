@@ -37,6 +37,11 @@ class Assumption(msgspec.Struct, frozen=True):
         """Return the assumption as a clause that follows `The lab assumes that`."""
         raise NotImplementedError
 
+    def subject_in(self, cluster: Cluster) -> str:
+        """Return the names of the VMs or the node that get the value. A release is that of the cluster."""
+        names = [record.name for record in self.records(cluster) if not isinstance(record, Profile)]
+        return list_names(names, 3) or cluster.name
+
 
 class MoreNodeMemory(Assumption, frozen=True):
     """A node has more memory."""

@@ -392,6 +392,11 @@ def _unanswered_clause(cluster: Cluster, gap: FactGap, names: str) -> str:
     return f"hvgui hasn't read {gap_phrase(cluster, gap)} yet"
 
 
+def gap_subject(cluster: Cluster, gap: FactGap) -> str:
+    """Return the names of the objects that lack the fact, or else that of the cluster."""
+    return _names(cluster, gap) or cluster.name
+
+
 def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
     """Return the fact as a phrase that follows `Not checked:`."""
     rules = TOPICS[gap.topic]

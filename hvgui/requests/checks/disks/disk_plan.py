@@ -62,7 +62,7 @@ from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import (
     GrowthOfOthers,
     Problem,
-    Severity,
+    WarningProblem,
     blockers,
     lun_name,
     vm_names,
@@ -234,7 +234,9 @@ class DiskPlan:
             file = disk.name if disk.local_node is not None else f"the parent of {disk.name}"
             text = f"{self.vm.name} can't migrate or fail over while {file} is on a local disk of"
             text = f"{text} {node_name(self.cluster, self.vm.owner)}."
-            self._disk_problems.append(warning("local-disk", text, "Select a Cluster Shared Volume."))
+            self._disk_problems.append(
+                warning("local-disk", text, "Select a Cluster Shared Volume.", subject=self.vm.name)
+            )
 
     def local_parents(self, disk: VirtualDisk) -> list[LocalFile]:
         """Return the detached disks on the VM's node that a disk builds on."""
@@ -479,7 +481,9 @@ class DiskPlan:
             growth_bytes = own_growth_bytes + growth_ahead(cluster, place)
             if growth_bytes > option.left_bytes:
                 text = overcommitted_text(option.name, growth_bytes, option.left_bytes)
-                yield overcommitted_warning(place, text, do_own_disks_fit=own_growth_bytes <= option.left_bytes)
+                yield overcommitted_warning(
+                    cluster, place, text, do_own_disks_fit=own_growth_bytes <= option.left_bytes
+                )
 
 
 # The files of disks
@@ -642,13 +646,12 @@ def with_frozen_files(
 # Volumes and LUNs
 
 
-def overcommitted_warning(place: StoragePlace, text: str, *, do_own_disks_fit: bool) -> Problem:
+def overcommitted_warning(cluster: Cluster, place: StoragePlace, text: str, *, do_own_disks_fit: bool) -> Problem:
     """Return the warning that disks can outgrow their place. What other disks may do someday isn't the job's harm."""
-    kind = GrowthOfOthers if do_own_disks_fit else Problem
+    kind = GrowthOfOthers if do_own_disks_fit else WarningProblem
     consequence = "If the volume becomes full, its virtual machines are paused until there is free space."
-    return kind(
-        "overcommitted", text, consequence, Severity.WARNING, margin=MarginKey(StandingQuestion.SPACE, place=place)
-    )
+    margin = MarginKey(StandingQuestion.SPACE, place=place)
+    return kind("overcommitted", text, consequence, subject=place.name_in(cluster), margin=margin)
 
 
 def overcommitted_text(place: str, growth_bytes: int, free_bytes: int) -> str:

@@ -53,7 +53,7 @@ def unread_image_warnings(cluster: Cluster, volume_name: str, vms: Sequence[VmId
     names = vm_names(cluster, vms)
     text = f"It isn't known whether {names} {needs} {volume_name}, because not all parent disks were read."
     gap = FactGap(Topic.DISK_CHAINS, GapCause.MISSING, vms=tuple(vms))
-    return (unread_warning(text, read_again(cluster), gap),)
+    return (unread_warning(text, read_again(cluster), gap, subject=names),)
 
 
 @remembered_until("disk_changes", "doubt_changes")

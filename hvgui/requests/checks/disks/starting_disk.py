@@ -142,7 +142,12 @@ def _boot_problems(cluster: Cluster, machine: VirtualMachine, file: VirtualDisk)
         yield Problem("generation", text, "Select generation 1.")
     elif model is not None and model.generation != machine.generation:
         text = f"{machine.name} may not boot, because {model.vm_name} has started from {file.name} in generation"
-        yield warning("other-generation", f"{text} {model.generation}.", f"Select generation {model.generation}.")
+        yield warning(
+            "other-generation",
+            f"{text} {model.generation}.",
+            f"Select generation {model.generation}.",
+            subject=machine.name,
+        )
 
 
 def _parent_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:

@@ -220,7 +220,7 @@ def _resizing_problems(cluster: Cluster, vm: VirtualMachine, size_bytes: int) ->
     free_bytes = max(0, cluster.free_bytes_on(vm.owner))
     more, free = format_compared_bytes(more_bytes, free_bytes)
     if free_bytes < more_bytes <= room_bytes_on(cluster, vm.owner):
-        yield surplus_warning(f"{vm.name} only gets {more} more memory")
+        yield surplus_warning(f"{vm.name} only gets {more} more memory", subject=vm.name)
     elif more_bytes > free_bytes:
         text = f"Can't give {vm.name} {more} more memory: {cluster.nodes[vm.owner].name} has {free} free."
         remedy = "Enter a smaller size, or move another virtual machine off the node first."

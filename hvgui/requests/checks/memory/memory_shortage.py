@@ -108,7 +108,7 @@ class MemoryShortage:
     def as_warning(self) -> Problem:
         """Return the shortage as the problem of a request."""
         text = f"{self.headline}. {self.reason} {self.comparison}"
-        return replace(warning(DEMAND_ABOVE_LIMIT, text, f"{self.cure_label}."), margin=self.margin)
+        return warning(DEMAND_ABOVE_LIMIT, text, f"{self.cure_label}.", subject=self.vm.name, margin=self.margin)
 
 
 def find_shortage(

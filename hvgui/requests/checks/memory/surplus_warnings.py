@@ -14,11 +14,11 @@ from hvgui.requests.core.request import node_name
 WAITING_SURPLUS = "waiting-surplus"
 
 
-def surplus_warning(only_fits: str) -> Problem:
+def surplus_warning(only_fits: str, *, subject: str) -> Problem:
     """Return the warning, which begins with a clause such as "SQL01 only fits on NODE2"."""
     text = f"{only_fits} after unused Dynamic Memory is taken back."
     text += " The lab does that at once, but Hyper-V may need minutes."
-    return warning(WAITING_SURPLUS, text, "On a real cluster, wait until the memory is free.")
+    return warning(WAITING_SURPLUS, text, "On a real cluster, wait until the memory is free.", subject=subject)
 
 
 def mass_surplus_warnings(
@@ -33,11 +33,17 @@ def mass_surplus_warnings(
     if len(targets) == 1:
         # As in a failback, they all end up on the same node.
         if needs_surplus(cluster, vms, targets):
-            yield surplus_warning(f"Some virtual machines only fit on {node_name(cluster, targets[0])}")
+            yield surplus_warning(
+                f"Some virtual machines only fit on {node_name(cluster, targets[0])}",
+                subject=node_name(cluster, targets[0]),
+            )
         return
     for owner, leaving in vms_by_owner.items():
         if needs_surplus(cluster, leaving, [node for node in targets if node != owner]):
-            yield surplus_warning(f"Some virtual machines of {node_name(cluster, owner)} only fit on the other nodes")
+            yield surplus_warning(
+                f"Some virtual machines of {node_name(cluster, owner)} only fit on the other nodes",
+                subject=node_name(cluster, owner),
+            )
             return
 
 

@@ -83,6 +83,7 @@ from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import (
     REDIRECTED_BY_REFS,
     Problem,
+    as_warning,
     blockers,
     busy_problem,
     held_by,
@@ -295,7 +296,7 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     if needed_bytes <= free_bytes:
         return ()
     if fits_without_surplus(cluster, vm, to):
-        return (surplus_warning(f"{vm.name} only fits on {node_name(cluster, to)}"),)
+        return (surplus_warning(f"{vm.name} only fits on {node_name(cluster, to)}", subject=vm.name),)
     available, needed = format_compared_bytes(max(0, free_bytes), needed_bytes)
     text = f"{vm.name} needs {needed} of memory, and {node_name(cluster, to)} has {available} available."
     remedy = f"Free memory on {node_name(cluster, to)}, or select another node."
@@ -412,8 +413,8 @@ def protected_network_problems(
     if not lost:
         return ()
     text = f"{cluster.networks[lost[0]].name}, a protected network of {vm.name}, is down on {node_name(cluster, to)}."
-    make_problem = Problem if is_live else warning
-    return (make_problem("network-down", text, "Restore the link, or select another node."),)
+    problem = Problem("network-down", text, "Restore the link, or select another node.")
+    return (problem if is_live else as_warning(problem, vm.name),)
 
 
 def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -603,7 +604,11 @@ def _room_problems(
         return ()
     surplus_bytes = sum(member.surplus_bytes for member in (vm, *running))
     if companion_bytes + own_bytes - surplus_bytes <= room_bytes_on(cluster, to):
-        return (surplus_warning(f"The virtual machines on the LUN of {vm.name} only fit on {node_name(cluster, to)}"),)
+        return (
+            surplus_warning(
+                f"The virtual machines on the LUN of {vm.name} only fit on {node_name(cluster, to)}", subject=vm.name
+            ),
+        )
     available, needed = format_compared_bytes(max(0, free), companion_bytes + own_bytes)
     text = (
         f"{vm.name} and the virtual machines on the same LUN need {needed} of memory, and {node_name(cluster, to)} has"

@@ -166,7 +166,9 @@ def mass_move_problems(
     narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
     for vm, target in islice(narrow, 1):
         for problem in numa_problems(cluster, vm, target):
-            yield warning(NUMA, problem.message, "Allow NUMA spanning there, or migrate it elsewhere first.")
+            yield warning(
+                NUMA, problem.message, "Allow NUMA spanning there, or migrate it elsewhere first.", subject=vm.name
+            )
     yield from later_start_problems(cluster, vms)
     yield from stop_warnings(cluster, list(stops_of_moves(cluster, vms)))
     yield from assumed_target_problems(cluster, vms, targets)
@@ -261,4 +263,9 @@ def _lost_network_problems(
         causes = (outages.cause(vm, node) for vm in vms if node in targets)
         if cause := next(filter(None, causes), ""):
             text = f"{cause}, so virtual machines that move there have no connection to it."
-            yield warning("network-down", text, f"Restore the network, or pause {node_name(cluster, node)} first.")
+            yield warning(
+                "network-down",
+                text,
+                f"Restore the network, or pause {node_name(cluster, node)} first.",
+                subject=node_name(cluster, node),
+            )

@@ -37,7 +37,12 @@ def mass_route_warnings(
             record = find_bad_record(cluster, source, target)
             if record is not None and not _has_other_warning(cluster, record, vms):
                 text = f"{record.describe(cluster)}. The cluster doesn't avoid that route."
-                yield warning(BAD_ROUTE, text, f"{_CHECK}, or migrate important VMs yourself first.")
+                yield warning(
+                    BAD_ROUTE,
+                    text,
+                    f"{_CHECK}, or migrate important VMs yourself first.",
+                    subject=cluster.nodes[source].name,
+                )
                 return
 
 

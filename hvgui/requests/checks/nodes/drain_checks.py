@@ -276,7 +276,7 @@ def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
     remedy = "On the real cluster, wait until every virtual disk is healthy before you take out a node."
     code = "pool-assumed" if cluster.pool.exists else "pool-not-simulated"
     if cluster.pool_doubt:
-        return (warning(code, cluster.pool_doubt, remedy),)
+        return (warning(code, cluster.pool_doubt, remedy, subject=cluster.name),)
     return ()
 
 
@@ -294,7 +294,7 @@ def bound_vm_problems(
     if doubtful:
         question = f"whether {vm_names(cluster, doubtful)} can leave {node_name(cluster, node)}"
         text = f"It isn't known {question}, because the path of a disk wasn't read."
-        yield warning("not-read", text, "Read the cluster again.")
+        yield warning("not-read", text, "Read the cluster again.", subject=vm_names(cluster, doubtful))
     for stay, vms in vms_by_stay.items():
         text = f"{vm_names(cluster, vms)} can't leave {node_name(cluster, node)} because {stay.reason}."
         if saves:

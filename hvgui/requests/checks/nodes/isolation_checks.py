@@ -29,7 +29,7 @@ class Isolation:
         if not self._lost:
             return
         if not self._remaining:
-            yield warning("stops-cluster", "The cluster will stop because it loses quorum.")
+            yield warning("stops-cluster", "The cluster will stop because it loses quorum.", subject=self._cluster.name)
             return
         text = f"{node_names(self._cluster, self._lost)} will drop out of the cluster."
         vms = leaving_vms(self._cluster, self._lost)

@@ -82,7 +82,7 @@ def unknown_folder_warnings(cluster: Cluster, new_disks: Iterable[VirtualDisk]) 
         elif place.is_local and has_placeholder(path):
             node = place_name(cluster, place)
             text = f"No folder for VMs is known on {node}, so you'll have to name one on the real {cluster.noun}."
-            yield warning(FOLDER_NOT_KNOWN, text, "Enter a folder.")
+            yield warning(FOLDER_NOT_KNOWN, text, "Enter a folder.", subject=node)
         elif has_placeholder(path):
             text = f"No folder for VMs is known on {place_name(cluster, place)}."
             yield warning(

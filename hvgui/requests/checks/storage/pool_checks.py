@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.requests.checks.storage.storage_checks import manual_start_note
-from hvgui.requests.core.problems import Problem, san_name, vm_names, warning
+from hvgui.requests.core.problems import Problem, as_warning, san_name, vm_names, warning
 
 
 def volume_names(cluster: Cluster, luns: Iterable[LunId]) -> str:
@@ -209,7 +209,11 @@ def offline_warnings(
         names = vm_names(cluster, sorted(affected))
         text += f" {names} will lose access to {plural(len(affected), 'its', 'their')} disks."
         text = f"{text} {manual_start_note(cluster)}".rstrip()
-    return (warning("volumes-go-offline", text, "" if cause.is_by_design else cause.remedy),)
+    return (
+        warning(
+            "volumes-go-offline", text, "" if cause.is_by_design else cause.remedy, subject=volume_names(cluster, luns)
+        ),
+    )
 
 
 def leaving_warnings(cluster: Cluster, nodes: Collection[NodeId]) -> tuple[Problem, ...]:
@@ -217,7 +221,7 @@ def leaving_warnings(cluster: Cluster, nodes: Collection[NodeId]) -> tuple[Probl
     offline = offline_warnings(cluster, nodes)
     if offline or not cluster.pool.exists or present_outage(cluster).nodes.issuperset(nodes):
         return offline
-    return tuple(warning(problem.code, problem.message, problem.remedy) for problem in unhealthy_problems(cluster))
+    return tuple(as_warning(problem, cluster.name) for problem in unhealthy_problems(cluster))
 
 
 def eviction_warnings(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:

@@ -96,10 +96,10 @@ def unread_space_warnings(
     gaps = [FactGap(Topic.VOLUME_SPACE, GapCause.MISSING, volumes=volumes)] if volumes else []
     if _outgrows_assumed_size(cluster, place, needed_bytes):
         text = f"The size of {name} wasn't read, so it isn't known whether {format_bytes(needed_bytes)} fit there."
-        yield unread_warning(text, remedy, *gaps, doubted_code="no-room")
+        yield unread_warning(text, remedy, *gaps, doubted_code="no-room", subject=place.name_in(cluster))
     elif is_space_unread(cluster, place):
         text = f"The free space of {name} wasn't read, so it isn't known whether {question}."
-        yield unread_warning(text, remedy, *gaps, doubted_code="no-room")
+        yield unread_warning(text, remedy, *gaps, doubted_code="no-room", subject=place.name_in(cluster))
 
 
 def unread_growth_warnings(cluster: Cluster, disks: Iterable[VirtualDisk], needed_bytes: int = 0) -> Iterator[Problem]:
@@ -121,7 +121,9 @@ def unread_file_size_warnings(cluster: Cluster, vm: VirtualMachine, work: str) -
         max_bytes = max_files_bytes(cluster, vm)
         amount = "more space and time" if max_bytes is None else f"up to {format_bytes(max_bytes)}"
         text = f"The size of a disk file of {vm.name} wasn't read, so {work} can take {amount}."
-        yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm), code=FILES_NOT_READ)
+        yield unread_warning(
+            text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm), code=FILES_NOT_READ, subject=vm.name
+        )
 
 
 def unread_disks_warnings(
@@ -130,10 +132,11 @@ def unread_disks_warnings(
     """Warn once of the VMs that were imported without any disk. `question` follows `it isn't known`."""
     unread = tuple(vm for vm in vms if source_of(cluster, RecordFact.DISK_LIST, vm).is_guess)
     if unread:
-        text = f"No disks of {list_names([vm.name for vm in unread])} were read, so it isn't known {question}."
+        names = list_names([vm.name for vm in unread])
+        text = f"No disks of {names} were read, so it isn't known {question}."
         remedy = f"If {plural(len(unread), 'it has', 'they have')} any, read the {cluster.noun} again."
         gap = FactGap(Topic.VM_DISKS, GapCause.MISSING, vms=tuple(vm.id for vm in unread))
-        yield unread_warning(text, remedy, gap, code=code, doubted_code=doubted_code)
+        yield unread_warning(text, remedy, gap, code=code, doubted_code=doubted_code, subject=names)
 
 
 def reserve_warnings(cluster: Cluster, place: StoragePlace, needed_bytes: int) -> Iterator[Problem]:

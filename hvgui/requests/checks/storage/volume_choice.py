@@ -32,7 +32,7 @@ from hvgui.cluster.rules.storage.volume_space import (
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.checks.storage.space_checks import low_reserve_text
-from hvgui.requests.core.problems import FILLS_VOLUME, Problem, Severity
+from hvgui.requests.core.problems import FILLS_VOLUME, Problem, warning
 
 PlannedVms = Callable[[StoragePlace], Sequence[VirtualMachine]]
 _MAX_OTHER_STORAGES = 3
@@ -155,7 +155,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
         # A node stands for all its drives here, so only the row can tell which one it is.
         place = None if self.place.is_local else self.place
         margin = MarginKey(StandingQuestion.SPACE, place=place)
-        return Problem(code, self.concern, remedy, Severity.WARNING, self.name, margin)
+        return warning(code, self.concern, remedy, subject=self.name, margin=margin)
 
     def concern_as_remark(self, text: str) -> Remark:
         """Return the concern in a dialog's own words."""

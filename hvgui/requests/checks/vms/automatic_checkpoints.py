@@ -51,7 +51,9 @@ def stop_merge_warnings(cluster: Cluster, vms: Iterable[VirtualMachine]) -> Iter
         yield from whole_merge_warnings(cluster, vm, (checkpoint.id,), remedy)
         if is_merge_unread(cluster, vm):
             text = f"The size of the automatic checkpoint of {vm.name} wasn't read, so its merge may not fit."
-            yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm), doubted_code="no-room")
+            yield unread_warning(
+                text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm), doubted_code="no-room", subject=vm.name
+            )
 
 
 def lost_checkpoint_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -48,7 +48,7 @@ from hvgui.requests.checks.vms.new_vm_checks import (
 from hvgui.requests.checks.vms.start_checks import start_problems
 from hvgui.requests.checks.vms.vm_feature_warnings import FIBRE_CHANNEL, resume_warnings
 from hvgui.requests.core.powershell import is_2012
-from hvgui.requests.core.problems import Problem, Severity, StopsScript, blockers, vm_names, warning
+from hvgui.requests.core.problems import Problem, StopsScript, blockers, vm_names, warning
 from hvgui.requests.core.request import node_names
 
 _NEW_VM_INSTEAD = "Create a new VM with copies of its disks there."
@@ -209,12 +209,19 @@ def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[P
         text = lack.with_reserve(text)
         remedy = "Select another location, or free some space."
         if is_by_hand(cluster, incoming.on_real_cluster):
-            yield warning(NO_ROOM_MEANWHILE, text, remedy)  # A person can put the export elsewhere.
+            yield warning(
+                NO_ROOM_MEANWHILE, text, remedy, subject=lack.place.name_in(cluster)
+            )  # A person can put the export elsewhere.
         elif _is_lack_guessed(cluster, incoming, lack.place):
-            yield warning(NO_ROOM_MEANWHILE, f"{text} The script may stop before it copies.", remedy)
+            yield warning(
+                NO_ROOM_MEANWHILE,
+                f"{text} The script may stop before it copies.",
+                remedy,
+                subject=lack.place.name_in(cluster),
+            )
         else:
             text = f"{text} The script will stop before it copies."
-            yield StopsScript(NO_ROOM_MEANWHILE, text, remedy, Severity.WARNING)
+            yield StopsScript(NO_ROOM_MEANWHILE, text, remedy, subject=lack.place.name_in(cluster))
 
 
 def _is_lack_guessed(cluster: Cluster, incoming: IncomingVm, place: StoragePlace) -> bool:
@@ -291,9 +298,9 @@ def _start_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]
         for problem in start_problems(cluster, vm):
             if problem.code == "memory":
                 remedy = cluster.wording("Select another node, or start it later.", on_host="Start it later.")
-                yield warning("will-not-start", problem.message, remedy)
+                yield warning("will-not-start", problem.message, remedy, subject=vm.name)
     for problem in numa_problems(cluster, vm, vm.owner, starts=True):
-        yield warning("will-not-start", problem.message, problem.remedy)
+        yield warning("will-not-start", problem.message, problem.remedy, subject=vm.name)
     yield from first_start_warnings(cluster, vm)
 
 

@@ -254,7 +254,7 @@ def not_generalised(machine: VirtualMachine, original: str) -> Problem:
     name = computer_name_of(machine)
     text = f"The guest of {machine.name} is a copy of {original} with the same computer name ({name}) and SID"
     remedy = advice_for_twin(may_be_controller=may_be_controller(replace(machine, name=original)))
-    return warning("not-generalised", f"{text}, because it wasn't generalized.", remedy)
+    return warning("not-generalised", f"{text}, because it wasn't generalized.", remedy, subject=machine.name)
 
 
 def original_of(cluster: Cluster, machine: VirtualMachine) -> str:
@@ -471,7 +471,7 @@ def fit_problems(
         if source_of(cluster, RecordFact.FILE_SIZES, machine).is_guess:
             # Both figures would count that file as empty.
             text = f"The disks on {name} may grow by more than will be free."
-        yield overcommitted_warning(place, text, do_own_disks_fit=own_growth_bytes <= left_bytes)
+        yield overcommitted_warning(cluster, place, text, do_own_disks_fit=own_growth_bytes <= left_bytes)
 
 
 def growth_in(cluster: Cluster, machine: VirtualMachine, place: StoragePlace) -> int:

@@ -117,7 +117,7 @@ def _find_absence_at(
 def warning_of(last: LastPartners) -> Problem:
     """Return the warning on one group. Its first sentence is a headline, and the others name the partners."""
     sentences = (_headline(last), *_describe_others(last), _describe_bond(last))
-    return warning(LAST_PARTNER, " ".join(filter(None, sentences)))
+    return warning(LAST_PARTNER, " ".join(filter(None, sentences)), subject=_names(last.stopping))
 
 
 def _headline(last: LastPartners) -> str:

@@ -99,7 +99,7 @@ def forced_shutdown_warning(subject: str) -> Problem:
     """Return what forcing a shutdown can cost. `subject` names the VMs."""
     text = f"Forcing the shutdown may turn {subject} off, and unsaved data is lost."
     why = "A guest gets five minutes to save its data, and none if it's locked or doesn't answer."
-    return warning(FORCED_SHUTDOWN, f"{text} {why}")
+    return warning(FORCED_SHUTDOWN, f"{text} {why}", subject=subject)
 
 
 def _has_stopped_answering(vm: VirtualMachine) -> bool:

@@ -577,7 +577,9 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
 
 
 def test_a_warning_doesnt_wait_for_the_forecast(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network."),))
+    monkeypatch.setattr(
+        LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network.", subject="VM00"),)
+    )
     dialog = context.open()
     assert _answer(dialog) == ("It takes another network.", "warning")
     assert dialog.answer.outcome.text() == "Calculating the forecast..."

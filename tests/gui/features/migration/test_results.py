@@ -96,7 +96,7 @@ def test_anti_affinity_is_warned_about_once() -> None:
     together = Statement(Aspect.RULES, Rating.WARNING, "", "", "A and B will run together.", code="class-broken")
     rule = Statement(Aspect.RULES, Rating.WARNING, "", "", "A rule will be broken.", subject="rule r")
     problem, worse = (
-        warning("anti-affinity", "A belongs apart from B.", "Select another node."),
+        warning("anti-affinity", "A belongs apart from B.", "Select another node.", subject="VM00"),
         Assessment((together, rule)),
     )
     assert [remark.text for remark in remarks_of((problem,), worse)] == [str(problem), rule.forecast]

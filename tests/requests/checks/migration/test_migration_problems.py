@@ -289,7 +289,7 @@ def test_lost_protected_network_only_stops_a_live_migration() -> None:
     vm = replace(VM, adapters=(NetworkAdapter("LAN", "", CLIENTS),))
     cluster = change(cluster_of(vm), Link(NODE2, CLIENTS, up=False))
     words = ("Clients, a protected network of VM00, is down on NODE2.", "Restore the link, or select another node.")
-    assert checks.protected_network_problems(cluster, vm, NODE2) == (warning("network-down", *words),)
+    assert checks.protected_network_problems(cluster, vm, NODE2) == (warning("network-down", *words, subject="VM00"),)
     assert checks.protected_network_problems(cluster, vm, NODE2, is_live=True) == (Problem("network-down", *words),)
     assert checks.protected_network_problems(cluster, vm, NODE3) == ()
 

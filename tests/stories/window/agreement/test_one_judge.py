@@ -167,7 +167,7 @@ def test_places_mark_the_time_of_the_same_drains(morning, tmp_path):
 def test_new_warning_of_a_check_reaches_every_place(
     qtbot, furnished, forecasts_in_this_process, monkeypatch, tmp_path, capsys
 ):
-    news = warning("never-seen-before", "This cluster has a fault of a new kind.")
+    news = warning("never-seen-before", "This cluster has a fault of a new kind.", subject="VM00")
     monkeypatch.setattr(move_warnings, "workgroup_problems", lambda *_: [news])
     path = inventory_file("harbor", tmp_path)
     lab = Lab.load(path)

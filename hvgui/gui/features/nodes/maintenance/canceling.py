@@ -37,7 +37,9 @@ def ask_cancel(context: CommandContext, parent: QWidget | None = None) -> None:
     session = context.bridge.session
     was_playing = context.bridge.pace.playing
     context.bridge.pause(tr("until you answer"))
-    warnings = tuple(warning("half-done", sentence) for sentence in left_by_cancel(context.cluster))
+    warnings = tuple(
+        warning("half-done", sentence, subject=context.cluster.name) for sentence in left_by_cancel(context.cluster)
+    )
     command = Command("cluster.maintenance-cancel", "Cancel maintenance", CLUSTER_MENU)
     dialog = confirmation(command, CommandPlan(((CancelMaintenance(), warnings),)), context, parent or context.parent)
     dialog.buttons.cancel.setText(tr("Continue maintenance"))

@@ -71,10 +71,11 @@ class MaintenanceDraft(Draft):
 
     @cached_property
     def unknowns(self) -> tuple[Problem, ...]:
-        findings = () if self.forecast is None else self.forecast.findings
+        if self.forecast is None:
+            return ()
         return tuple(
-            unread_warning(finding.text, finding.advice, finding.gap)
-            for finding in findings
+            unread_warning(finding.text, finding.advice, finding.gap, subject=self.forecast.cluster)
+            for finding in self.forecast.findings
             if finding.gap is not None and not finding_kind_of(finding.gap)
         )
 
