@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-GENERATION = 15
+GENERATION = 16
 """Raised, at most once per release, whenever a change makes the same world develop differently: a formula, the order of
 a procedure, or a check that accepts or refuses something new. A lab without this number counts as generation 0.
 A moment that another generation simulated and didn't store is replayed, and marked as calculated anew.

@@ -36,6 +36,11 @@
   <url type="homepage">https://github.com/hvgui/hvgui</url>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.16.0" date="2027-01-05">
+      <description>
+        <p>A job gets the same answer in its dialog, in a drag, on the command line and in Python.</p>
+      </description>
+    </release>
     <release version="0.15.0" date="2027-01-04">
       <description>
         <p>Editing a disk file keeps its parent, a lab that a program saves keeps its history, and a request leaves alone what it doesn't name.</p>

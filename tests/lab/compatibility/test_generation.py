@@ -24,7 +24,7 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.first_lab import first_lab
 
-KNOWN = {15: "b560018db4af248f"}
+KNOWN = {16: "b560018db4af248f"}
 """By generation, the digest of what happens in the night below."""
 
 

@@ -1,10 +1,12 @@
 """The kinds of records in a lab file don't change without a higher file version.
 
-Run this file as a script to record the kinds of a version that hasn't been released yet.
+Run this file as a script to record the kinds of a new file version. Nothing in a checkout tells whether its own version
+of hvgui is out, so the script only replaces a record if it's told that this version isn't: `--unreleased MAJOR.MINOR`.
 """
 
 from __future__ import annotations
 
+import argparse
 import enum
 import sys
 from collections.abc import Iterator
@@ -23,33 +25,31 @@ from hvgui.requests.catalogue import AnyRequest
 
 DATA = Path(__file__).resolve().parents[2] / "data"
 RECORDED = DATA / "record_kinds" / f"version-{VERSION}.txt"
+RELEASE = ".".join(hvgui.__version__.split(".")[:2])
 RAISE_IT = (
-    f"File version {VERSION} has been released, and its readers would call other kinds of records damaged. "
-    "Increase VERSION in hvgui/lab/file/schema.py and add a step to upgrade.py."
+    f"The readers of file version {VERSION} would call other kinds of records damaged. "
+    "Raise hvgui.__version__, and VERSION in hvgui/lab/file/schema.py."
 )
-RECORD_IT = "The kinds of records have changed. Record them: python tests/lab/compatibility/test_record_kinds.py"
-FILE_VERSIONS = {
-    "0.1": 3,
-    "0.2": 3,
-    "0.3": 4,
-    "0.4": 5,
-    "0.5": 6,
-    "0.6": 7,
-    "0.7": 8,
-    "0.8": 9,
-    "0.9": 10,
-    "0.10": 11,
-    "0.11": 12,
-    "0.12": 13,
-    "0.13": 14,
-    "0.14": 15,
-    "0.15": 16,
-}
-"""The version of the lab files that each release writes. Lines are only ever added."""
+RECORD_IT = "Record the kinds: python tests/lab/compatibility/test_record_kinds.py"
+RAISE_OR_RECORD_IT = f"If hvgui {RELEASE} has been released: {RAISE_IT} If not: {RECORD_IT} --unreleased {RELEASE}"
 
 
-def is_released() -> bool:
-    return any(check_header(path) >= VERSION for path in (DATA / "labs").rglob("*.hvlab"))
+def last_released_version(release: str) -> int:
+    """Return the file version of the release before this one, whose labs must be among the test data."""
+    major, minor = release.split(".")
+    folder = DATA / "labs" / f"{major}.{int(minor) - 1}"
+    versions = {check_header(path) for path in folder.glob("*.hvlab")}
+    assert len(versions) == 1, f"Put labs that hvgui {folder.name} wrote into {folder}."
+    return versions.pop()
+
+
+def why_not_record(release: str, version: int, *, is_recorded: bool, unreleased: str = "") -> str:
+    """Return why the kinds of a file version can't be recorded, or an empty text."""
+    if version <= last_released_version(release):
+        return RAISE_IT
+    if is_recorded and unreleased != release:
+        return RAISE_OR_RECORD_IT
+    return ""
 
 
 def kinds_of(*roots: Any) -> set[str]:
@@ -94,15 +94,27 @@ def kinds_of_today() -> set[str]:
 @pytest.mark.checklist
 def test_record_kinds_match_the_file_version() -> None:
     recorded = set(RECORDED.read_text(encoding="utf-8").splitlines()) if RECORDED.exists() else set()
-    assert sorted(kinds_of_today() ^ recorded) == [], RAISE_IT if is_released() else RECORD_IT
+    advice = why_not_record(RELEASE, VERSION, is_recorded=bool(recorded)) or RECORD_IT
+    assert sorted(kinds_of_today() ^ recorded) == [], advice
 
 
 def test_a_new_file_version_needs_a_new_version_of_hvgui() -> None:
     """Two programs that call themselves the same must be able to read each other's labs."""
-    release = ".".join(hvgui.__version__.split(".")[:2])
-    assert list(FILE_VERSIONS.items())[-1] == (release, VERSION), "Raise hvgui.__version__ and add it to FILE_VERSIONS."
-    for folder in (DATA / "labs").glob("0.*"):
-        assert {check_header(path) for path in folder.glob("*.hvlab")} == {FILE_VERSIONS[folder.name]}
+    assert VERSION - last_released_version(RELEASE) in (0, 1), "Raise hvgui.__version__."
+
+
+def test_record_of_a_file_version_is_never_replaced_silently() -> None:
+    """Release 0.14 wrote version 15, and 0.15 wrote version 16."""
+    assert why_not_record("0.15", 16, is_recorded=False) == ""
+    assert why_not_record("0.15", 16, is_recorded=True) == RAISE_OR_RECORD_IT
+    assert why_not_record("0.15", 16, is_recorded=True, unreleased="0.14") == RAISE_OR_RECORD_IT
+    assert why_not_record("0.15", 16, is_recorded=True, unreleased="0.15") == ""
+    assert why_not_record("0.16", 16, is_recorded=True, unreleased="0.16") == RAISE_IT
+
+
+def test_a_new_version_of_hvgui_needs_the_labs_of_the_last_one() -> None:
+    with pytest.raises(AssertionError, match=r"Put labs that hvgui 0\.998 wrote"):
+        last_released_version("0.999")
 
 
 def test_nested_field_or_enum_value_counts_as_a_kind() -> None:
@@ -119,6 +131,9 @@ def test_nested_field_or_enum_value_counts_as_a_kind() -> None:
 
 
 if __name__ == "__main__":
-    if is_released():
-        sys.exit(RAISE_IT)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--unreleased", default="", metavar="MAJOR.MINOR")
+    unreleased = parser.parse_args().unreleased
+    if reason := why_not_record(RELEASE, VERSION, is_recorded=RECORDED.exists(), unreleased=unreleased):
+        sys.exit(reason)
     RECORDED.write_text("".join(f"{line}\n" for line in sorted(kinds_of_today())), encoding="utf-8", newline="\n")
