@@ -32,7 +32,7 @@ from hvgui.exchange.imports.source_files import disk_folders
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.disks.disk_plan import extension
 from hvgui.requests.checks.storage.folder_checks import entered_folder_problems
-from hvgui.requests.checks.vms.incoming_vm import ExportFacts, free_folder, without_saved_memory
+from hvgui.requests.checks.vms.incoming_vm import ExportFacts, ExportWarning, free_folder, without_saved_memory
 from hvgui.requests.checks.vms.new_vm_checks import files_of, next_id
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.create_and_delete import has_generation_2
@@ -42,6 +42,9 @@ _Id = TypeVar("_Id", NodeId, NetworkId)
 _NO_NETWORKS: Mapping[str, NetworkId | None] = {}
 
 _FOREIGN_FORMATS = (SourceFormat.OVF, SourceFormat.LIBVIRT, SourceFormat.PROXMOX)
+
+_TOLD_BY_CHECK = ("id-taken", "pass-through")
+"""The problems of a found VM that the check of its request finds itself, if they matter."""
 
 MOST = 1_000
 _NUMBER = re.compile(r"#+")
@@ -90,8 +93,6 @@ class ImportPlan(msgspec.Struct, frozen=True):
 
     request: ImportVm
     changed: tuple[str, ...]
-    repeated: tuple[str, ...] = ()
-    """The sentences of `changed` that only repeat a choice of the user, or a warning of the request's check."""
 
 
 def plan_import(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
@@ -163,13 +164,19 @@ class _ImportPlanner:
             disk_folders=_unusual_disk_folders(found_vm),
             unseen_disks=tuple(disk.name for disk in found_vm.disks if not disk.file),
         )
-        self._repeated: list[str] = []
+        self._warnings = [
+            ExportWarning(problem.code, problem.subject, problem.message, problem.remedy)
+            for problem in found_vm.problems
+            if problem.code not in _TOLD_BY_CHECK
+        ]
         if found_vm.machine.generation == 2 and not has_generation_2(cluster.profile):
             release = cluster.profile.product
             text = f"{found_vm.machine.name} is a generation 2 VM, which {release} doesn't support"
-            self._changed.append(
+            self._warn_of_change(
+                "other-generation",
+                found_vm.machine.name,
                 f"{text}. It is imported as generation 1. On a real server, you would have to reinstall its "
-                "operating system."
+                "operating system.",
             )
             found_vm = replace(found_vm, machine=_as_generation_1(found_vm.machine))
         machine = without_role_on_host(cluster, found_vm.machine)
@@ -210,21 +217,23 @@ class _ImportPlanner:
             vm = self._without_unusable_memory(vm)
         vm = replace(vm, guest=self._guest(original), adapters=self._adapters(vm.adapters))
         vm = self._with_placed_files(self._with_owners(vm))
-        self._changed += [ejection_text(disc) for disc in original.discs if disc not in vm.discs]
+        for disc in original.discs:
+            if disc not in vm.discs:
+                self._warn_of_change("disc-ejected", disc.path, ejection_text(disc))
         request = ImportVm(
             vm,
             copies=not choices.in_place,
             connect_anyway=choices.connect_anyway,
             processors=choices.processors,
-            export=self._export,
+            export=replace(self._export, warnings=tuple(self._warnings)),
             to_folder=choices.folder,
         )
-        return ImportPlan(request, tuple(self._changed), tuple(self._repeated))
+        return ImportPlan(request, tuple(self._changed))
 
-    def _add_repeated_change(self, sentence: str) -> None:
-        """Add a change that the user already knows of; see `ImportPlan.repeated`."""
+    def _warn_of_change(self, code: str, subject: str, sentence: str) -> None:
+        """Add a change that the user hasn't chosen, and that the request's check couldn't find by itself."""
         self._changed.append(sentence)
-        self._repeated.append(sentence)
+        self._warnings.append(ExportWarning(code, subject, sentence))
 
     def _as_copy(self, vm: VirtualMachine) -> VirtualMachine:
         self._export = self._export.with_hardware_of(vm)
@@ -240,9 +249,10 @@ class _ImportPlanner:
         text = f"The saved memory of {self._export.name} isn't imported"
         # Sysprep ends with a shutdown.
         if self._choices.without_memory or self._generalizes:
-            self._add_repeated_change(f"{text}. The VM will be off.")
+            self._changed.append(f"{text}. The VM will be off.")
         elif self._export.devices or self._export.virtual_sans:
-            self._changed.append(f"{text}, because the copy lacks some of its hardware. The VM will be off.")
+            text += ", because the copy lacks some of its hardware. The VM will be off."
+            self._warn_of_change("without-saved-memory", vm.name, text)
         else:
             return vm
         return without_saved_memory(vm)
@@ -264,9 +274,8 @@ class _ImportPlanner:
             lambda number: f"{usable[:90]}-{number}", lambda candidate: candidate.casefold() in taken, first=usable
         )
         if name != wanted:
-            self._changed.append(
-                f"{wanted} is imported as {name} because its name is already in use or isn't a valid folder name."
-            )
+            text = f"{wanted} is imported as {name} because its name is already in use or isn't a valid folder name."
+            self._warn_of_change("other-name", name, text)
         return name
 
     def _guest(self, original: VirtualMachine) -> Guest:
@@ -302,7 +311,7 @@ class _ImportPlanner:
             is_missing = switch and chosen is None and switch not in self._choices.networks
             if names is None and is_missing:
                 text = f"{adapter.name} was connected to {switch}, which doesn't exist in this cluster"
-                self._add_repeated_change(f"{text}. It is imported without a network.")
+                self._changed.append(f"{text}. It is imported without a network.")
                 self._export = replace(self._export, missing_switches=(*self._export.missing_switches, switch))
             arrived = joined_to_switch(self._cluster, adapter, chosen, self._choices.node)
             if names is None and adapter.switch and arrived.switch is None:
@@ -310,7 +319,7 @@ class _ImportPlanner:
                     f"{adapter.name} was connected to the virtual switch {adapter.switch}, which doesn't exist in "
                     "this cluster"
                 )
-                self._changed.append(f"{text}. It is imported disconnected.")
+                self._warn_of_change("disconnected-adapter", adapter.name, f"{text}. It is imported disconnected.")
             connected.append(arrived if self._choices.restores else replace(arrived, mac="", real_id=""))
         return tuple(connected)
 
@@ -351,7 +360,8 @@ class _ImportPlanner:
             text = (
                 f"{self._found_vm.machine.name} refers to the {kind} {missing[0]}, which doesn't exist in this cluster"
             )
-            self._changed.append(f"{text}{_and_more(missing)}. This setting was left out.")
+            text += f"{_and_more(missing)}. This setting was left out."
+            self._warn_of_change("setting-left-out", missing[0], text)
         return list(dict.fromkeys(ids_by_name[name.casefold()] for name in names if name.casefold() in ids_by_name))
 
     # Storage
@@ -397,10 +407,9 @@ class _ImportPlanner:
             path = f"{folder}\\{stem}-{number}.{ending}"
         if number > 1:
             self._export = replace(self._export, has_equal_file_names=True)
-            self._changed.append(
-                f"{one_line(file)[:100]} is renamed to {PureWindowsPath(path).name} because a file with that name "
-                "already exists."
-            )
+            new_name = PureWindowsPath(path).name
+            text = f"{one_line(file)[:100]} is renamed to {new_name} because a file with that name already exists."
+            self._warn_of_change("other-file-name", new_name, text)
         self._reserve(key, home, path)
 
     def _folder(self, home: _Location, name: str) -> str:
@@ -410,7 +419,8 @@ class _ImportPlanner:
             any_disk = VirtualDisk("", 0, volume=home.volume, lun=home.lun, local_node=home.local_node)
             self._folders[home] = free_folder(self._cluster, wanted, any_disk)
             if self._folders[home] != wanted:
-                self._changed.append(f"{name} is stored in {self._folders[home]}, because {wanted} has other disks.")
+                text = f"{name} is stored in {self._folders[home]}, because {wanted} has other disks."
+                self._warn_of_change("other-folder", self._folders[home], text)
         return self._folders[home]
 
     def _reserve(self, key: str, home: _Location, path: str) -> None:
@@ -493,7 +503,7 @@ class _ImportPlanner:
         if any(key[1] == disk.parent.lower() for key in self._cluster.detached_disks):
             return DiskKind.DIFFERENCING, disk.parent
         text = f"The parent of {disk.name}, {PureWindowsPath(disk.parent).name or 'another disk'}, is missing"
-        self._changed.append(f"{text}. The disk is imported as a dynamic disk.")
+        self._warn_of_change("without-parent", disk.name, f"{text}. The disk is imported as a dynamic disk.")
         return DiskKind.DYNAMIC, ""
 
 

@@ -18,17 +18,16 @@ Their ratings count for nothing:
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import RESTS_ON, Brief, Remark, extended, rests_on
+from hvgui.cluster.results.brief import PENDING, RESTS_ON, Brief, Remark, extended, rests_on
 from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST, WILL_FAIL, Harm
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM, led_by_harm, remarks_on_job, with_color_of_harm
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, with_caveats
-from hvgui.requests.core.problems import Problem
+from hvgui.lab.forecasts.answers.finding_remarks import with_caveats
 
 NO_WORDS = Brief("", Rating.GOOD)
 _NOTHING_WORSE = Assessment()
@@ -55,15 +54,11 @@ def reasons_of(judgment: Brief) -> list[Remark]:
     return [line for line in lines if line.text and line.rating not in (Rating.GOOD, NEUTRAL)]
 
 
-def with_left_out(harm: Harm, refusals: Iterable[Problem]) -> Harm:
-    """Return the harm of a draft that leaves out some of what was selected. The rest works, so that is a warning."""
-    warnings = (replace(refusal, rating=Rating.WARNING) for refusal in caveats_of(refusals))
-    return replace(harm, caveats=(*warnings, *harm.caveats))
-
-
 def own_warnings(words: Brief, harm: Harm, worse: Assessment) -> list[Remark]:
     """Return the warnings and doubts among an entrance's words that aren't the judge's. They would become notes."""
     ratings = {reason.key: reason.rating for reason in reasons_of(judge(harm, worse))}
+    if harm.fails or words.code == PENDING:
+        return []  # The judge drops such words.
     return [line for line in reasons_of(words) if _rating_of(line, harm, ratings) is None]
 
 

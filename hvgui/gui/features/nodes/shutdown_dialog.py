@@ -21,7 +21,6 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.answers.figures import whole_time
-from hvgui.gui.jobs.answers.sentences import problem_remarks
 from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.jobs.draft import Draft
@@ -114,9 +113,7 @@ class ShutdownJob(RequestJob):
             )
             why = Detail(WHY, sentences_of(told.outcome or told.sentence))
             told = extended(brief, told.reasons, (why, *told.details))
-        # That the VMs stop is what the user asks for.
-        warnings = [remark for remark in problem_remarks(self.draft) if remark.code != "vms-stop"]
-        return extended(with_guesses(told, self.cluster), warnings)
+        return with_guesses(told, self.cluster)
 
     def activity(self) -> str:
         return tr("{cluster} is shutting down.", cluster=self.cluster.name)

@@ -2,27 +2,34 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PENDING, Brief
-from hvgui.cluster.results.harm import NO_HARM, Harm
+from hvgui.cluster.results.harm import NO_HARM, NOT_FORECAST, Harm
 from hvgui.cluster.results.harm_answer import remark_with, with_quiet_line, with_redundancy_second
 from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.results.slow_disks import SLOW_DISKS
+from hvgui.gui.jobs.answers.sentences import with_reasons
 from hvgui.gui.jobs.answers.unknowns import with_unknowns
 from hvgui.gui.jobs.draft import ALREADY_SO_CODES, Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.lab.forecasts.answers.job_caveats import untried_harm
-from hvgui.lab.forecasts.judge import judge, with_left_out
+from hvgui.lab.forecasts.answers.left_out import with_left_out
+from hvgui.lab.forecasts.judge import judge
 from hvgui.requests.core.problems import blockers
 
 
-def draft_answer(job: Job[Any], words: Brief) -> Brief:
-    """Return the answer on a job's draft. One that can't be sent has only its refusal, which is in its `words`."""
+def draft_answer(job: Job[Any], words: Brief, notes: Iterable[str] = (), reasons: Iterable[str] = ()) -> Brief:
+    """Return the answer on a job's draft. One that can't be sent has only its refusal, which is in its `words`.
+
+    `notes` end its quiet line. The first of the `reasons` takes that line if it's free, and the others go behind Why?.
+    """
     draft: Draft = job.draft
     if draft.is_checking:
         return _while_waiting(words)
@@ -31,7 +38,12 @@ def draft_answer(job: Job[Any], words: Brief) -> Brief:
     trial = find_trial(job)
     if trial is None:
         return _while_waiting(words)
-    answer = with_redundancy_second(judge(*trial, words))
+    harm, worse = trial
+    answer = judge(harm, worse, words)
+    if not harm.fails and words.code != NOT_FORECAST:
+        answer = replace(answer, outcome=" ".join(filter(None, (answer.outcome, *notes))))
+        answer = with_reasons(answer, reasons)
+    answer = with_redundancy_second(answer)
     # Who notices is worth the quiet line.
     wait = remark_with(answer, SLOW_DISKS)
     if wait is not None and not answer.outcome:
@@ -47,9 +59,10 @@ def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:
     draft: Draft = job.draft
     if harm is NO_HARM:
         harm = untried_harm(draft.requests, draft.warnings)
+    harm = replace(harm, caveats=(*caveats_of(draft.on_files), *harm.caveats))
     preview = job.forecast.preview if job.forecast.is_current else None
     worse = Assessment() if preview is None else preview.consequences
-    return with_left_out(harm, draft.partial_refusals), worse
+    return with_left_out(harm, job.cluster, draft.partial_refusals), worse
 
 
 def _while_waiting(words: Brief) -> Brief:

@@ -8,19 +8,17 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PENDING, WHY, Brief, Detail, Figure, Remark, brief_of
+from hvgui.cluster.results.harm import NOT_FORECAST
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.job_forecast import JobForecast
-from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.answers.forecast_text import will_fail
-from hvgui.requests.core.problems import FILLS_VOLUME, blockers
+from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
+from hvgui.requests.core.problems import Problem, blockers
 
 
 def forecast_seconds(forecast: JobForecast) -> float | None:
@@ -34,30 +32,20 @@ def forecast_seconds(forecast: JobForecast) -> float | None:
 
 
 def without_duration(forecast: JobForecast, writing_bytes: int = 0) -> Brief:
-    """Return the answer for a draft whose forecast is still to come, fails, or doesn't reach the end."""
-    preview = forecast.preview
-    if preview is None or not forecast.is_current:
-        if forecast.failure:
-            return Brief(forecast.failure)
+    """Return the words for a draft whose forecast is still to come, or lacks its end. The judge says if it fails."""
+    if forecast.failure:
+        return Brief(forecast.failure, code=NOT_FORECAST)
+    if not forecast.is_current:
         return Brief(tr("Calculating how long this will take..."), code=PENDING)
-    if preview.refusals:
-        return Brief(str(preview.refusals[0]), Rating.BAD)
-    for task in preview.tasks:
-        if task.state is not TaskState.SUCCEEDED:
-            return Brief(will_fail(task.message), Rating.BAD)
     if not writing_bytes:
-        return Brief(tr("This will take longer than the forecast period."))
+        return Brief(tr("This will take longer than the forecast period."), code=NOT_FORECAST)
     size = format_bytes(writing_bytes)
-    return Brief(tr("Writing {size} will take longer than the forecast period.", size=size))
+    return Brief(tr("Writing {size} will take longer than the forecast period.", size=size), code=NOT_FORECAST)
 
 
-def problem_remarks(draft: Draft) -> list[Remark]:
-    """Return the draft's refusals, or else its warnings."""
-    problems = blockers(draft.problems) or draft.problems
-    if any(problem.code in ("nearly-full", FILLS_VOLUME) for problem in problems):
-        # That goes without saying then, and the space bar shows it.
-        problems = tuple(problem for problem in problems if problem.code != "overcommitted")
-    return list(remarks_of(problems, Assessment()))
+def refusal_answer(problems: Iterable[Problem]) -> Brief:
+    """Return the answer on a draft that these problems refuse."""
+    return brief_of("", Rating.UNKNOWN, caveats_of(blockers(tuple(problems))))
 
 
 def progress_answer(job: Job[Any], before_task: str, figures: Iterable[Figure]) -> Brief:

@@ -63,6 +63,12 @@ class RequestDialog(JobDialog[RequestJob]):
     def draft_brief(self) -> Brief:
         return self.job.answer()
 
+    def draft_notes(self) -> Iterator[str]:
+        yield from self.job.notes()
+
+    def draft_reasons(self) -> Iterator[str]:
+        yield from self.job.reasons()
+
     def draw(self) -> None:
         self._select_created()
         self._draw_picture()

@@ -11,7 +11,6 @@ from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
 from hvgui.cluster.values.names import list_names
 from hvgui.real_cluster.steps.kinds.row_limits import applied_checkpoint, deleted_checkpoints
-from hvgui.requests.checks.vms.revert_warnings import warn_of_earlier_state
 from hvgui.requests.core.request import Request
 from hvgui.requests.difference.vm_values import format_moment_taken, format_name_and_date
 from hvgui.requests.network.adapters import RemoveAdapter
@@ -117,9 +116,3 @@ def warn_of_backup(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> 
     """Warn of a backup's checkpoint. It doesn't tell whether that backup still runs, or has left it behind."""
     if any(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in shown(vm.snapshots)):
         yield f"{vm.name} has a backup's checkpoint, so a backup may be reading its disks. Make sure that it has ended."
-
-
-def warn_of_revert(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    """Warn of the VMs whose past state also concerns other computers."""
-    yield from warn_of_backup(request, cluster, vm)
-    yield from warn_of_earlier_state(vm)

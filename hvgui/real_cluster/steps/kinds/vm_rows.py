@@ -248,7 +248,7 @@ ROWS = (
         guards=drift_guards.has_same_checkpoints,
         refreshes_role=True,
         loss=row_texts.loss_by_apply,
-        warnings=row_texts.warn_of_revert,
+        warnings=row_texts.warn_of_backup,
         reminder=_START_TO_CONTINUE,
     ),
     StepRow(
@@ -263,7 +263,7 @@ ROWS = (
         guards=drift_guards.has_same_checkpoints,
         refreshes_role=True,
         loss=row_texts.loss_by_apply,
-        warnings=row_texts.warn_of_revert,
+        warnings=row_texts.warn_of_backup,
         reminder=_START_TO_CONTINUE,
     ),
     StepRow(

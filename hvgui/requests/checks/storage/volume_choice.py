@@ -219,6 +219,21 @@ def volume_option(
     )
 
 
+def space_problems(cluster: Cluster, needs: Mapping[StoragePlace, int]) -> Iterator[Problem]:
+    """Warn of each volume or drive that Health would rate as short of space after it gets the bytes in `needs`."""
+    for place, needed_bytes in needs.items():
+        if place.lun is not None:
+            continue
+        option = volume_option(cluster, place, needed_bytes)
+        if option.concern:
+            yield option.concern_as_warning("little-room", "Select another volume, or extend this one.")
+
+
+def volume_space_warnings(cluster: Cluster, needs: Mapping[StoragePlace, int]) -> Iterator[Problem]:
+    """Return `space_problems` for a check that warns of the reserves of drives itself."""
+    return space_problems(cluster, {place: size for place, size in needs.items() if place.volume is not None and size})
+
+
 def local_destination(
     cluster: Cluster, node: NodeId | None, beside: VirtualMachine | None = None, entered: str = ""
 ) -> StoragePlace:

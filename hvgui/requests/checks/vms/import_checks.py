@@ -35,7 +35,7 @@ from hvgui.requests.checks.storage.space_checks import (
     unread_disks_warnings,
     unread_file_size_warnings,
 )
-from hvgui.requests.checks.storage.volume_choice import volume_option
+from hvgui.requests.checks.storage.volume_choice import space_problems
 from hvgui.requests.checks.vms.incoming_vm import USUAL_DISK_FOLDER, IncomingVm, file_in_folder, folder_of
 from hvgui.requests.checks.vms.new_vm_checks import (
     all_disks,
@@ -186,10 +186,12 @@ def is_by_hand(cluster: Cluster, incoming: IncomingVm) -> bool:
 
 
 def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
-    if not is_imported(cluster):
-        return
-    if problem := why_hyper_v_cannot(incoming):
+    is_real = is_imported(cluster)
+    # No server of the lab's release takes such a version, so that also matters in a made-up lab.
+    if (is_real or incoming.export.unsupported_version) and (problem := why_hyper_v_cannot(incoming)):
         yield problem
+    if not is_real:
+        return
     vm = incoming.vm
     if incoming.stand_in_disks and not incoming.export.is_foreign:
         names = list_names(incoming.stand_in_disks)
@@ -269,16 +271,6 @@ def _needs_once_started(cluster: Cluster, incoming: IncomingVm) -> Mapping[Stora
     if shortage(cluster, place, with_file_bytes) is None:
         needs[place] = with_file_bytes
     return needs
-
-
-def space_problems(cluster: Cluster, needs: Mapping[StoragePlace, int]) -> Iterator[Problem]:
-    """Warn of each volume or drive that Health would rate as short of space after it gets the bytes in `needs`."""
-    for place, needed_bytes in needs.items():
-        if place.lun is not None:
-            continue
-        option = volume_option(cluster, place, needed_bytes)
-        if option.concern:
-            yield option.concern_as_warning("little-room", "Select another volume, or extend this one.")
 
 
 def peak_bytes(incoming: IncomingVm) -> int:
@@ -376,6 +368,8 @@ def _twin_warning(incoming: IncomingVm) -> Problem:
 
 def _left_out_problems(incoming: IncomingVm) -> Iterator[Problem]:
     name = incoming.vm.name
+    for found in incoming.export.warnings:
+        yield warning(found.code, found.message, found.remedy, subject=found.subject)
     if not incoming.stays_disconnected:
         for switch in incoming.export.missing_switches:
             text = f"An adapter of {name} will be disconnected, because this cluster has no switch named {switch}."

@@ -31,6 +31,15 @@ STAND_IN_DISK_BYTES = 127 * GIB
 """The size of the empty disk that takes the place of an unseen one: Hyper-V Manager's default for a new disk."""
 
 
+class ExportWarning(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What is doubtful in an export's files, or differs from them in the new VM. It's stored with its request."""
+
+    code: str
+    subject: str
+    message: str
+    remedy: str = ""
+
+
 class ExportFacts(msgspec.Struct, frozen=True, omit_defaults=True):
     """What an export contains, as far as the imported VM doesn't show it any more."""
 
@@ -53,6 +62,7 @@ class ExportFacts(msgspec.Struct, frozen=True, omit_defaults=True):
     devices: tuple[HostDevice, ...] = ()
     virtual_sans: tuple[str, ...] = ()
     """The hardware that is removed from a copy, because it can't be shared with the original."""
+    warnings: tuple[ExportWarning, ...] = ()
 
     def with_hardware_of(self, original: VirtualMachine) -> ExportFacts:
         """Return the facts of an export that becomes a copy of this VM."""

@@ -11,13 +11,15 @@ from hvgui.requests.checks.disks.added_disk_warnings import is_replicated
 from hvgui.requests.core.problems import Problem, warning
 
 
-def warn_of_earlier_state(vm: VirtualMachine) -> Iterator[str]:
-    """Yield the warnings for a domain controller and a replicated VM, in a rehearsal as before the real step."""
+def earlier_state_warnings(vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn of a domain controller and a replicated VM, whose past state also concerns other computers."""
     if may_be_controller(vm):
         what = "is a domain controller" if vm.guest.is_domain_controller else "is named like a domain controller"
-        yield f"{vm.name} {what}. Returning one to an earlier state can lose changes to the domain, such as passwords."
+        text = f"{vm.name} {what}. Returning one to an earlier state can lose changes to the domain, such as passwords."
+        yield warning("reverts-controller", text, subject=vm.name)
     if is_replicated(vm):
-        yield f"{vm.name} is replicated. Its replica may have to be resynchronized afterward."
+        text = f"{vm.name} is replicated. Its replica may have to be resynchronized afterward."
+        yield warning("reverts-replicated", text, subject=vm.name)
 
 
 def backup_base_warnings(vm: VirtualMachine, *, keeps_state: bool) -> Iterator[Problem]:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.results.brief import Brief, Figure
+from hvgui.cluster.results.harm import INTERRUPTS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.jobs.answers.figures import time_figures
@@ -105,9 +106,7 @@ class CompatibilityJob(RequestJob):
     def promise(self) -> str:
         return tr("{vm} is unavailable while it restarts", vm=self._name)
 
-    @property
-    def promise_rating(self) -> Rating:
-        return Rating.WARNING
+    promise_code = INTERRUPTS
 
     def notes(self) -> Iterator[str]:
         yield tr("After this one restart, it can live migrate to older processors.")

@@ -6,9 +6,6 @@ import dataclasses
 
 from hvgui.cluster.records.snapshots import deleted, mergeable, shown
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.dialogs.form import JobForm
@@ -16,7 +13,6 @@ from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, text
-from hvgui.requests.checks.vms.revert_warnings import warn_of_earlier_state
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import (
@@ -58,11 +54,7 @@ class TakeForm(JobForm):
         possible = tuple(check for check in draft.checks if not blockers(check.problems))
         if not possible or not draft.obstacle:
             return draft
-        reasons = [str(refusals[0]) for check in draft.checks if (refusals := blockers(check.problems))]
-        skipped = counted(len(reasons), "{count} virtual machine is skipped.", "{count} virtual machines are skipped.")
-        remarks = tuple(Remark(Rating.WARNING, reason, "not-possible") for reason in (skipped, *reasons[:_MAX_NAMED]))
-        requests = tuple(check.request for check in possible)
-        return Draft(requests=requests, checks=possible, remarks=remarks, confirmation_text=self._name.value)
+        return dataclasses.replace(draft, requests=tuple(check.request for check in possible), obstacle="")
 
     def fill_from(self, request: Request) -> None:
         if isinstance(request, TakeSnapshot):
@@ -99,14 +91,6 @@ class ApplyForm(JobForm):
         if self._is_revert and checkpoint == vm.base_snapshot and not self.takes_first.value:
             return [RevertVm(vm.id)]
         return [ApplySnapshot(vm.id, checkpoint, self.takes_first.value)]
-
-    def completed(self, draft: Draft) -> Draft:
-        if not is_imported(self.cluster):
-            return draft
-        warnings = tuple(
-            Remark(Rating.WARNING, sentence, "checkpoint-risk") for sentence in warn_of_earlier_state(self._vm)
-        )
-        return dataclasses.replace(draft, remarks=(*draft.remarks, *warnings))
 
     def renew_choices(self) -> None:
         self._vm = self.cluster.vms[self._vm.id]

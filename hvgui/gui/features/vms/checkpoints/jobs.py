@@ -11,7 +11,7 @@ from hvgui.cluster.records.snapshots import Snapshot, by_id, taken_text
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, sentences_of
+from hvgui.cluster.results.brief import PROMISE, Brief, Figure, sentences_of
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import (
@@ -166,10 +166,6 @@ class CheckpointJob(RequestJob):
             return SnapshotForecast()
         return preview.snapshots
 
-    def remarks(self) -> Iterator[Remark]:
-        if interrupts := self._files_forecast.interrupts:
-            yield Remark(Rating.WARNING, interrupts, "interrupts")
-
     def figures(self) -> Iterator[Figure]:
         if not self._is_time_unknown:
             yield from time_figures(self)
@@ -254,13 +250,6 @@ class TakeCheckpointJob(CheckpointJob):
         return max_checkpoint_bytes(self.cluster, self.vm)[self._place]
 
     promise_code = PROMISE
-
-    def answer(self) -> Brief:
-        """Only the forecast tells whether scarce space is a warning, or pauses a VM."""
-        brief = super().answer()
-        if self.phase is JobPhase.DRAFTING and self.forecast.is_coming and brief.rating is Rating.WARNING:
-            return replace(brief, rating=Rating.UNKNOWN)
-        return brief
 
     def promise(self) -> str:
         return counted(len(self.draft.requests), "The snapshot can be taken", "{count} snapshots can be taken")

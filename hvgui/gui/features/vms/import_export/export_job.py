@@ -26,7 +26,6 @@ from hvgui.gui.features.vms.import_export.export_form import FOLDER_SETTING, Exp
 from hvgui.gui.features.vms.import_export.export_work import ExportResults, PlannedExport, work_of
 from hvgui.gui.features.vms.import_export.recent_sources import remember_export
 from hvgui.gui.jobs.answers.figures import time_left, whole_time
-from hvgui.gui.jobs.answers.sentences import problem_remarks
 from hvgui.gui.jobs.backends.backend import Backend
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -191,7 +190,7 @@ class ExportJob(RequestJob):
         """The lab doesn't know how long it takes, only what happens to VMs meanwhile."""
         if self.phase is not JobPhase.DRAFTING or not self.draft.requests:
             return None
-        return PreviewQuestion((), (), min_seconds=0.0, seconds_after=0.0, finds_harm=True)
+        return PreviewQuestion(self.draft.requests, (), min_seconds=0.0, seconds_after=0.0)
 
     @property
     def _seconds_left(self) -> float | None:
@@ -209,9 +208,7 @@ class ExportJob(RequestJob):
             return self._result(details)
         if self.phase.is_over:
             return Brief(self._summary, Rating.BAD, details=details)
-        if not self.draft.requests:
-            return extended(super().answer(), details=details)
-        return self.promising((*problem_remarks(self.draft), *self.draft.remarks), details)
+        return extended(super().answer(), details=details)
 
     def _progress_answer(self) -> Brief:
         writing = next((part for part in self.parts if part.phase.is_active), self.parts[-1])

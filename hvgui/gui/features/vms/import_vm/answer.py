@@ -9,8 +9,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import (
     PENDING,
     Brief,
@@ -18,9 +16,8 @@ from hvgui.cluster.results.brief import (
     Remark,
     add_lasting_warnings,
     brief_of,
-    extended,
-    rests_on,
 )
+from hvgui.cluster.results.harm import NOT_FORECAST
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
@@ -34,19 +31,17 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob, place_of
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
-from hvgui.gui.jobs.answers.sentences import with_explanations, with_reasons
+from hvgui.gui.jobs.answers.sentences import with_explanations, without_duration
 from hvgui.gui.jobs.graphs.storage_contention import is_load_known
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.followed_job_texts import running_job_text, silence_text
-from hvgui.gui.model.labels.remarks import remarks_of
+from hvgui.gui.model.followed_job_texts import running_job_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.answers.forecast_text import will_fail
+from hvgui.lab.forecasts.judge import NO_WORDS
 from hvgui.lab.forecasts.preview import Preview
-from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, StopsScript, blockers
-from hvgui.requests.vms.import_and_clone import CloneVm, memory_warnings
+from hvgui.requests.core.problems import StopsScript, blockers
 
 _MAX_FIGURES = 3
 _MAX_PLACES = 2
@@ -55,7 +50,8 @@ _MAX_PLACES = 2
 def answer_of(job: ImportJob, _view: ClusterView | None = None) -> Brief:
     """Return the answer for the job's phase."""
     if job.phase is JobPhase.DRAFTING:
-        return extended(_while_drafting(job), _from_readings(job))
+        words = _while_drafting(job)
+        return replace(words, remarks=(*words.remarks, *_note_other_import(job)))
     if job.written is not None and job.phase.is_active:
         return describe_writing(job, job.written)
     if job.phase.is_active:
@@ -86,11 +82,9 @@ def _while_drafting(job: ImportJob) -> Brief:
 
 def _from_forecast(job: ImportJob) -> Brief:
     forecast = job.forecast
-    if forecast.failure:
-        return Brief(forecast.failure, Rating.WARNING)
     if forecast.preview is None or not forecast.is_current:
-        return Brief(tr("Calculating the forecast..."), code=PENDING)
-    brief = forecast_brief(job.cluster, job.draft.plan, forecast.preview)
+        return without_duration(forecast)
+    brief = _describe_forecast(job.cluster, job.draft.plan, forecast.preview)
     if not brief.figures:
         return brief
     times = brief.figures
@@ -100,10 +94,15 @@ def _from_forecast(job: ImportJob) -> Brief:
     elif _copies_unbounded_files(job):
         times = _as_minimums(job, forecast_times(forecast.preview, only_fast_end=True))
     brief = replace(brief, figures=_with_sizes(job, times))
-    reasons = (_where_files_go(job), _memory_left_behind(job))
-    if _knows_who_notices(job) or brief.rating is Rating.BAD:
-        return with_explanations(brief, filter(None, reasons))
-    return with_reasons(brief, reasons)
+    if _knows_who_notices(job):
+        return with_explanations(brief, [_where_files_go(job)])
+    return brief
+
+
+def list_reasons(job: ImportJob) -> Iterator[str]:
+    """Yield the quiet line of a draft, unless that is needed for who notices."""
+    if not _knows_who_notices(job):
+        yield _where_files_go(job)
 
 
 def _knows_who_notices(job: ImportJob) -> bool:
@@ -133,12 +132,6 @@ def _with_sizes(job: ImportJob, times: Sequence[Figure]) -> tuple[Figure, ...]:
     if job.phase is JobPhase.DRAFTING:
         sizes[1:] = [space for space in sizes[1:] if space.rating is not None]
     return (*times, *sizes)
-
-
-def _memory_left_behind(job: ImportJob) -> str:
-    """Every copy of a running VM lacks its memory, so that colors no answer."""
-    originals = (copy.original for copy in job.draft.plan.copies if isinstance(copy.request, CloneVm))
-    return next((problem.message for original in originals for problem in memory_warnings(original)), "")
 
 
 def _sizes(job: ImportJob) -> Iterator[Figure]:
@@ -191,34 +184,16 @@ def refusal_brief(plan: CopyPlan) -> Brief:
     return Brief(str(problem), Rating.BAD, outcome=outcome, code=problem.code)
 
 
-def forecast_brief(cluster: Cluster, plan: CopyPlan, preview: Preview) -> Brief:
-    """Say what will happen, unless there is something worse to say."""
-    for refusal in blockers(preview.refusals):
-        return Brief(str(refusal), Rating.BAD, code=refusal.code)
-    for task in preview.tasks:
-        if task.state is not TaskState.SUCCEEDED:
-            return Brief(will_fail(task.message), Rating.BAD)
-    rating = Rating.UNKNOWN if preview.duration_seconds is None else Rating.GOOD
-    figures = forecast_times(preview)
-    sentence = _expected_result(cluster, plan, preview)
-    brief = brief_of(sentence, rating, _reasons(plan, preview), (rests_on(preview.consequences),), figures)
+def _describe_forecast(cluster: Cluster, plan: CopyPlan, preview: Preview) -> Brief:
+    if preview.refusals:
+        return NO_WORDS
+    figures = tuple(forecast_times(preview))
     if any(isinstance(problem, StopsScript) for problem in plan.warnings):
-        return replace(brief, outcome="")  # The copy would only exist in the lab.
-    return brief
-
-
-def _reasons(plan: CopyPlan, preview: Preview) -> Iterator[Remark]:
-    """Yield the warnings of the checks, which have remedies, and what only the forecast finds."""
-    warned_codes = {problem.code for problem in plan.warnings}
-    consequences = preview.consequences
-    if warned_codes & {LITTLE_ROOM, FILLS_VOLUME}:
-        other_statements = tuple(
-            statement for statement in consequences.statements if statement.aspect is not Aspect.SPACE
-        )
-        consequences = replace(consequences, statements=other_statements)
-    # The figures of all other warnings rest on the size of the files.
-    warnings = sorted(plan.warnings, key=lambda problem: problem.code != "files-not-read")
-    yield from remarks_of(warnings, consequences)
+        return replace(NO_WORDS, figures=figures)  # The copy would only exist in the lab.
+    sentence = _expected_result(cluster, plan, preview)
+    if preview.duration_seconds is None:
+        return Brief(sentence, code=NOT_FORECAST, figures=figures)
+    return Brief(sentence, Rating.GOOD, figures=figures)
 
 
 def _failed_starts(preview: Preview) -> list[str]:
@@ -237,12 +212,9 @@ def _expected_result(cluster: Cluster, plan: CopyPlan, preview: Preview) -> str:
     return tr("{vms} will be on {nodes}", vms=vms, nodes=nodes)
 
 
-def _from_readings(job: ImportJob) -> Iterator[Remark]:
-    """Yield what a followed cluster's readings say beside the forecast."""
+def _note_other_import(job: ImportJob) -> Iterator[Remark]:
     if job.backend.is_simulated:
         return
-    if silence := silence_text(job.cluster, [vm.owner for vm in job.records]):
-        yield Remark(Rating.UNKNOWN, silence, "node-silent")
     if other_import := running_job_text(job.measured_imports):
         yield Remark(Rating.IN_PROGRESS, other_import)
 

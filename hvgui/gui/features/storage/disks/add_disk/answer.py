@@ -10,8 +10,8 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.tasks import Guess
-from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Figure, Remark, brief_of, extended
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Figure, Remark, brief_of
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.offloading import zeroing_offload
 from hvgui.cluster.rules.vms.guests import guest_disks, is_blank
@@ -35,16 +35,15 @@ from hvgui.gui.jobs.answers.figures import (
 )
 from hvgui.gui.jobs.answers.sentences import (
     forecast_seconds,
-    problem_remarks,
+    refusal_answer,
     unfinished_answer,
-    with_reasons,
     without_duration,
 )
 from hvgui.gui.jobs.graphs.storage_contention import is_load_known
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text, silence_text
+from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.storage.volume_choice import volume_option
 
@@ -88,12 +87,10 @@ def _mark_formatting(job: AddDiskJob, time: Figure) -> Figure:
 def _draft_answer(job: AddDiskJob) -> Brief:
     if job.draft.input_error:
         return Brief(job.draft.input_error, Rating.BAD)
-    problems = problem_remarks(job.draft)
     if not job.draft.requests:
-        return brief_of("", Rating.UNKNOWN, problems)
+        return refusal_answer(job.draft.problems)
     assumptions = Detail(RESTS_ON, tuple(_assumptions(job)))
-    answer = extended(_when_ready(job), (*_doubts(job), *problems), (assumptions,))
-    return with_reasons(answer, _side_effects(job))
+    return replace(_when_ready(job), remarks=tuple(_note_other_state(job)), details=(assumptions,))
 
 
 def _when_ready(job: AddDiskJob) -> Brief:
@@ -108,20 +105,18 @@ def _when_ready(job: AddDiskJob) -> Brief:
     return Brief(headline, Rating.GOOD, figures=(time, *_space_left(job)))
 
 
-def _doubts(job: AddDiskJob) -> Iterator[Remark]:
-    """Yield what speaks against the draft, although its check can't know it."""
-    if silence := silence_text(job.cluster, (job.vm.owner,)):
-        yield Remark(Rating.WARNING, silence, "node-silent")
+def _note_other_state(job: AddDiskJob) -> Iterator[Remark]:
     preview = job.forecast.preview
     if preview is None or not job.forecast.is_current or not preview.tasks:
         return
     for later in preview.vms:
         if later.id == job.vm.id and later.state is not job.vm.state:
             sentence = tr("{vm} will be {state} by the time this is done.", vm=later.name, state=label(later.state))
-            yield Remark(Rating.WARNING, sentence, "state-changes", later.name)
+            yield Remark(NEUTRAL, sentence)
 
 
-def _side_effects(job: AddDiskJob) -> Iterator[str]:
+def list_side_effects(job: AddDiskJob) -> Iterator[str]:
+    """Yield what else happens to the only VM of a draft."""
     added = job.added
     if added.controllers:
         yield counted(added.controllers, "A SCSI controller will be added.", "{count} SCSI controllers will be added.")

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Iterator
 
 import msgspec
 
-from hvgui.cluster.results.brief import Brief, Figure, Remark, add_lasting_warnings, brief_of, extended
+from hvgui.cluster.results.brief import Brief, Figure, Remark, add_lasting_warnings
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -16,13 +15,13 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.several_draft import SeveralDisksDraft
 from hvgui.gui.jobs.answers.figures import mark_if_speed_is_assumed, time_figures
-from hvgui.gui.jobs.answers.sentences import forecast_seconds, problem_remarks, unfinished_answer, without_duration
+from hvgui.gui.jobs.answers.sentences import forecast_seconds, refusal_answer, unfinished_answer, without_duration
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.answers.left_out import left_out_warnings
 from hvgui.requests.checks.storage.volume_choice import volume_option
+from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import vm_name
-
-LEFT_OUT = "left-out"
 
 
 def answer_for_several(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
@@ -38,7 +37,8 @@ def answer_for_several(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
     headline = counted(len(job.parts), "{vms} got a disk", "{vms} each got a disk", vms=names)
     times = tuple(mark_if_speed_is_assumed(job, time) for time in time_figures(job))
     result = Brief(headline, Rating.GOOD, outcome=_describe_blank_disks(job, draft), figures=times)
-    return add_lasting_warnings(result, (*_list_left_out(job, draft, is_over=True), *_list_full_volumes(job)))
+    left_out = left_out_warnings(job.cluster, draft.partial_refusals, is_over=True)
+    return add_lasting_warnings(result, (*left_out, *_list_full_volumes(job)))
 
 
 def _draft_answer(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
@@ -46,17 +46,11 @@ def _draft_answer(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
         return Brief(draft.input_error, Rating.BAD)
     if not draft.requests:
         # One refusal of each kind is enough.
-        first_by_code: dict[str, Remark] = {}
-        for remark in problem_remarks(draft):
-            first_by_code.setdefault(remark.code, remark)
-        return brief_of("", Rating.UNKNOWN, first_by_code.values())
-    accepted = replace(draft, checks=tuple(check for check in draft.checks if check.request in draft.requests))
-    return extended(_promise(job, draft), (*_list_left_out(job, draft), *_with_all_disks(problem_remarks(accepted))))
-
-
-def _with_all_disks(remarks: Sequence[Remark]) -> Iterable[Remark]:
-    """Keep one remark of a kind on each volume: that of its last disk, which counts the disks before it."""
-    return {remark if remark.margin is None else (remark.code, remark.margin): remark for remark in remarks}.values()
+        first_by_code: dict[str, Problem] = {}
+        for refusal in blockers(draft.problems):
+            first_by_code.setdefault(refusal.code, refusal)
+        return refusal_answer(first_by_code.values())
+    return _promise(job, draft)
 
 
 def _promise(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
@@ -80,24 +74,6 @@ def _describe_blank_disks(job: AddDiskJob, draft: SeveralDisksDraft) -> str:
         return ""
     names = [vm_name(job.cluster, request.vm) for request in job.add_requests if not request.format]
     return tr("Format it in {vms} later.", vms=few_names(names)) if names else ""
-
-
-def _list_left_out(job: AddDiskJob, draft: SeveralDisksDraft, *, is_over: bool = False) -> Iterator[Remark]:
-    """Yield one remark for each cause, with the reason of its first VM."""
-    names_by_code: dict[str, list[str]] = {}
-    reasons: dict[str, str] = {}
-    for vm, refusal in draft.left_out.items():
-        names_by_code.setdefault(refusal.code, []).append(vm_name(job.cluster, vm))
-        reasons.setdefault(refusal.code, refusal.message)
-    for code, names in names_by_code.items():
-        text = f"{_name_left_out(names, is_over=is_over)} {reasons[code]}"
-        yield Remark(Rating.WARNING, text, LEFT_OUT, names[0])
-
-
-def _name_left_out(names: Sequence[str], *, is_over: bool) -> str:
-    if is_over:
-        return counted(len(names), "{vms} was left out.", "{vms} were left out.", vms=few_names(names))
-    return counted(len(names), "{vms} is left out.", "{vms} are left out.", vms=few_names(names))
 
 
 def _list_full_volumes(job: AddDiskJob) -> Iterator[Remark]:
