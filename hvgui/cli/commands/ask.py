@@ -13,14 +13,18 @@ from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, prin
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import result_label
 from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_clock, in_seconds, one_line
 from hvgui.lab.batch.unattended import UnattendedLab, open_unattended
+from hvgui.lab.forecasts.judge import lines_by_object
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.toml_tables import TypedTable, suggestion_text
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.problems import Problem, Severity, blockers, is_unknown, why_not_simulated
 from hvgui.requests.core.request import Request
+from hvgui.requests.core.traits import Purpose
 from hvgui.requests.findings.unknowns import not_checked_line, not_checked_unless_refused
 from hvgui.simulation.named_requests import requests_named
 
@@ -35,6 +39,7 @@ class AskedOutcome(msgspec.Struct):
     result: str = TaskState.SUCCEEDED.value
     message: str = ""
     warnings: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
     not_checked: tuple[str, ...] = ()
     unknown: bool = False
     """Whether a fact that decides it wasn't read, so that `result` only holds for the lab."""
@@ -55,7 +60,8 @@ def add_ask_arguments(parser: argparse.ArgumentParser) -> None:
 
             JSON keys:
               outcomes: list of title, result (succeeded, failed, cancelled, refused, unfinished), message, warnings,
-                not_checked (what an imported cluster doesn't show), unknown (a deciding fact wasn't read)
+                notes, not_checked (what an imported cluster doesn't show), unknown (a deciding fact wasn't read)
+              rating (of the forecast: good, unknown, warning or bad; null for a simulated failure)
               at_seconds (of the lab's clock, at the end)
 
             """
@@ -86,17 +92,20 @@ def run_ask(options: argparse.Namespace) -> int:
     try:
         with open_unattended(options.lab) as lab:
             requests = requests_named(lab.cluster, options.request, values, TypedTable)
-            outcomes = _run_requests(lab, requests)
+            is_failure = any(request.purpose is Purpose.FAILURE for request in requests)
+            judgment = None if is_failure else lab.judge(requests)
+            outcomes = _run_requests(lab, requests, judgment)
             moment_ns = lab.now_ns
     except LabError as error:
         raise BadInputError(str(error)) from None
     if options.json:
-        print_json({"outcomes": outcomes, "at_seconds": in_seconds(moment_ns)})
+        rating = None if judgment is None else judgment.rating.name.lower()
+        print_json({"outcomes": outcomes, "rating": rating, "at_seconds": in_seconds(moment_ns)})
     else:
         for outcome in outcomes:
             print_line(f"{outcome.title}: {result_label(outcome.result)}. {outcome.message}".rstrip())
-            for warning in outcome.warnings:
-                print_line(f"  {warning}")
+            for line in (*outcome.warnings, *outcome.notes):
+                print_line(f"  {line}")
             if outcome.not_checked:
                 print_line(f"  {not_checked_line(outcome.not_checked)}")
         print_line(f"The lab {options.lab} was saved. Its clock is at {format_clock(moment_ns)}.")
@@ -115,18 +124,22 @@ def _parse_values(pairs: Sequence[str]) -> dict[str, str]:
     return values
 
 
-def _run_requests(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedOutcome]:
+def _run_requests(lab: UnattendedLab, requests: Sequence[Request], judgment: Brief | None) -> list[AskedOutcome]:
     """Send all requests, wait until the work that they started has ended, and return an outcome for each."""
     outcomes = []
+    by_object = dict[str, AskedOutcome]()
     tasks = dict[int, AskedOutcome]()
     operations = dict[TaskId, AskedOutcome]()
     for request in requests:
         outcome = AskedOutcome(request.title(lab.cluster))
         outcome.not_checked = not_checked_unless_refused(lab.cluster, request)
         outcomes.append(outcome)
+        name = request.object_name(lab.cluster)
         running_before = {operation.id for operation in lab.cluster.operations.running}
         receipt = lab.ask(request, undo_step=requests)
         outcome.warnings = tuple(str(problem) for problem in receipt.problems if problem.severity is Severity.WARNING)
+        if receipt.accepted:
+            by_object.setdefault(name, outcome)
         outcome.unknown = any(map(is_unknown, receipt.problems))
         if not receipt.accepted:
             outcome.result = "refused"
@@ -139,7 +152,16 @@ def _run_requests(lab: UnattendedLab, requests: Sequence[Request]) -> list[Asked
             if operation.id not in running_before:
                 operations[operation.id] = outcome
     _wait(lab, tasks, operations)
+    if judgment is not None:
+        _hand_out(judgment, by_object)
     return outcomes
+
+
+def _hand_out(judgment: Brief, by_object: dict[str, AskedOutcome]) -> None:
+    """Replace the warnings of the checks with the judge's lines. Each goes to the outcome of its object."""
+    for name, lines in lines_by_object(judgment, list(by_object)).items():
+        by_object[name].warnings = tuple(line.text for line in lines if line.rating is not NEUTRAL)
+        by_object[name].notes = tuple(line.text for line in lines if line.rating is NEUTRAL)
 
 
 def _refusal_message(request: Request, problems: tuple[Problem, ...]) -> str:

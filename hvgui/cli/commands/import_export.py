@@ -30,6 +30,7 @@ from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_clock, one_line
@@ -41,6 +42,7 @@ from hvgui.exchange.imports.plan import ImportChoices, ImportPlan, numbered_name
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.lab.batch.unattended import UnattendedLab, open_unattended
+from hvgui.lab.forecasts.judge import lines_by_object
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.vms.import_and_clone import CancelImport
@@ -76,6 +78,7 @@ def add_import_arguments(parser: argparse.ArgumentParser) -> None:
                 integration_components, snapshots, networks, attached (name, controller, number, location, size_bytes,
                 kind), disks (name, file, kind, size_bytes, file_bytes, parents), problems, assumed
               imported (without): list of name, guid, node, state, result, message, changed
+              rating (without; of the forecast: good, unknown, warning or bad)
             For disks from Hyper-V, size, type and parents are imported. Their data isn't used in the simulation.
 
             """
@@ -251,10 +254,12 @@ def _import(options: argparse.Namespace, path: Path) -> int:
         )
     with open_unattended(path) as lab:
         plans = _plan_imports(options, scan, lab.cluster)
-        imported = _run_imports(lab, plans)
+        judgment = lab.judge([plan.request for plan in plans])
+        imported = _run_imports(lab, _with_warnings(plans, judgment))
         now_ns = lab.now_ns
     if options.json:
-        print_json({"path": scan.path, "problems": scan.all_problems, "imported": imported})
+        rating = judgment.rating.name.lower()
+        print_json({"path": scan.path, "problems": scan.all_problems, "imported": imported, "rating": rating})
     else:
         print_lines(line for outcome in imported for line in _result_lines(outcome))
         print_lines(_problem_lines(scan.all_problems, ""))
@@ -366,7 +371,7 @@ def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Impor
         for plan in plans:
             receipt = lab.ask(plan.request)
             if receipt.accepted and receipt.task is not None:
-                waiting[TaskId(receipt.task)] = _with_warnings(plan, receipt.problems)
+                waiting[TaskId(receipt.task)] = plan
             else:
                 refused.append((plan, "; ".join(str(problem) for problem in blockers(receipt.problems))))
         _wait(lab, waiting)
@@ -379,10 +384,16 @@ def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Impor
     return [*done, *(_refused(plan, lab.cluster, why) for plan, why in refused)]
 
 
-def _with_warnings(plan: ImportPlan, problems: Sequence[Problem]) -> ImportPlan:
-    """Return the plan with the request's warnings added to `changed`, except for missing switches, which it has."""
-    warnings = [str(problem) for problem in problems if problem.code != "missing-switch"]
-    return msgspec.structs.replace(plan, changed=(*plan.changed, *warnings))
+def _with_warnings(plans: Sequence[ImportPlan], judgment: Brief) -> list[ImportPlan]:
+    """Return the plans with the judge's lines added to `changed`, except for those that are printed anyway."""
+    lines = lines_by_object(judgment, [plan.request.machine.name for plan in plans])
+    of_files = {(found.code, found.subject) for plan in plans for found in plan.request.export.warnings}
+    completed = []
+    for plan in plans:
+        own_lines = lines[plan.request.machine.name]
+        news = [line.text for line in own_lines if line.key not in of_files and line.code != "missing-switch"]
+        completed.append(msgspec.structs.replace(plan, changed=(*plan.changed, *news)))
+    return completed
 
 
 def _wait(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> None:

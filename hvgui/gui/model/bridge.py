@@ -21,7 +21,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
@@ -123,7 +123,7 @@ class Bridge(QObject):
     """Emits the timeline, which is also in `timeline`."""
     pace_changed = Signal(object)
     """Emits the speed of the simulation."""
-    about_to_submit = Signal(object)
+    about_to_submit = Signal(object, object)
     """Emitted with the requests of `submit_all`, before the lab gets them."""
     speed_selected = Signal()
     """Emitted when the user selects a speed, even the one that the clock has."""
@@ -341,17 +341,18 @@ class Bridge(QObject):
         """Send a request to the session. If it is refused, `request_refused` is emitted."""
         self.submit_all((request,))
 
-    def submit_all(self, requests: Iterable[Request], *, starts_clock: bool = False) -> None:
+    def submit_all(self, requests: Iterable[Request], *, starts_clock: bool = False, seen: Brief | None = None) -> None:
         """Send requests one after the other, over several turns of the event loop if there are thousands.
 
         Later requests wait for them. A single undo reverts them all.
 
         `starts_clock`: a paused clock starts if one of them needs time. On a followed cluster, the window offers a lab.
+        `seen`: the answer on them that the user has read.
         """
         requests = tuple(requests)
         if not requests or self.hand_to_lab(WantedRehearsal(requests, asks_first=True)):
             return
-        self.about_to_submit.emit(requests)
+        self.about_to_submit.emit(requests, seen)
         undo_step = object()
         self._to_send.extend((request, undo_step, starts_clock) for request in requests)
         if not self._sending.is_busy:

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
+from concurrent.futures import Future
 from contextlib import closing, contextmanager
 from pathlib import Path
+from typing import TypeVar
 
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.files.permissions import create_like
@@ -20,6 +24,8 @@ from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.file.schema import VERSION, check_header
 from hvgui.lab.file.temporary_files import DISK_REFUSES, atomic_lab_write, write_failure_reason
 from hvgui.lab.file.upgrade import back_up
+from hvgui.lab.forecasts.as_submitted import forecast_of_accepted
+from hvgui.lab.forecasts.judge import judge_forecast
 from hvgui.lab.forecasts.nodes.balancing import request_for_move
 from hvgui.lab.messages.errors import LabError, UnwritableLabError
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, Receipt
@@ -35,6 +41,7 @@ Watcher = Callable[[Cluster], None]
 
 MoveWatcher = Callable[[int, int, int], None]
 """Called with how many moves have ended, how many there are, and the lab's clock (ns)."""
+_T = TypeVar("_T")
 
 
 class UnattendedLab:
@@ -50,7 +57,16 @@ class UnattendedLab:
 
     def ask(self, request: Request, undo_step: object = None) -> Receipt:
         """Make a request now, and return its receipt like `Session.submit`. Raises LabError if the simulation fails."""
-        answer = self._session.submit(request, undo_step)
+        return self._await(self._session.submit(request, undo_step))
+
+    def judge(self, requests: Sequence[Request]) -> Brief:
+        """Return the judgment on requests that are about to be made. Those that are refused are left out of it."""
+        forecast, _ = forecast_of_accepted(self._await(self._session.fork()), requests)
+        if forecast.result == "refused":
+            return Brief("", Rating.BAD)  # Their receipts say why.
+        return judge_forecast(forecast)
+
+    def _await(self, answer: Future[_T]) -> _T:
         while not answer.done():
             if not self._session.work() and not answer.done():
                 raise LabError(self._crash_message)

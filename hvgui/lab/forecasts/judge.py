@@ -18,7 +18,7 @@ Their ratings count for nothing:
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -28,6 +28,7 @@ from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST, WILL_FAIL, Harm
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM, led_by_harm, remarks_on_job, with_color_of_harm
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.lab.forecasts.answers.finding_remarks import with_caveats
+from hvgui.lab.messages.frames import Forecast
 
 NO_WORDS = Brief("", Rating.GOOD)
 _NOTHING_WORSE = Assessment()
@@ -48,10 +49,27 @@ def judge(harm: Harm, worse: Assessment = _NOTHING_WORSE, words: Brief = NO_WORD
     return replace(answer, rating=judgment.rating)
 
 
+def judge_forecast(forecast: Forecast, words: Brief = NO_WORDS) -> Brief:
+    """Return the judgment on a forecast in other words than its own."""
+    return judge(forecast.harm, forecast.consequences, words)
+
+
 def reasons_of(judgment: Brief) -> list[Remark]:
     """Return the warnings and the doubts of an answer, beginning with its headline."""
     lines = (judgment.lead, *judgment.remarks)
     return [line for line in lines if line.text and line.rating not in (Rating.GOOD, NEUTRAL)]
+
+
+def lines_by_object(judgment: Brief, names: Sequence[str]) -> dict[str, list[Remark]]:
+    """Return the reasons and the notes of a judgment by their subjects. The first of the `names` gets all others."""
+    lines: dict[str, list[Remark]] = {name: [] for name in names}
+    if not names:
+        return lines
+    explained = replace(judgment, sentence=judgment.summary)
+    notes = (remark for remark in judgment.remarks if remark.rating is NEUTRAL)
+    for line in (*reasons_of(explained), *notes):
+        lines.get(line.subject, lines[names[0]]).append(line)
+    return lines
 
 
 def own_warnings(words: Brief, harm: Harm, worse: Assessment) -> list[Remark]:

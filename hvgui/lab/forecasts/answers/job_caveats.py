@@ -9,7 +9,7 @@ from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, caveats_of_many_moves
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
-from hvgui.requests.core.problems import Problem, is_unknown
+from hvgui.requests.core.problems import Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
@@ -23,6 +23,11 @@ WITHOUT_MEMORY = "without-memory"
 def loses_stored_data(problem: Problem) -> bool:
     """Return whether a warning says that stored data is surely lost. Cutting the power only may lose unsaved work."""
     return problem.code == DATA_LOSS
+
+
+def harm_of_refusal(problems: tuple[Problem, ...]) -> Harm:
+    """Return the harm of a request that these problems refuse."""
+    return Harm(fails=True, failures=caveats_of(blockers(problems)))
 
 
 def untried_harm(requests: Sequence[Request], warnings: Sequence[Problem]) -> Harm:

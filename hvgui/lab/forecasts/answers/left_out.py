@@ -29,7 +29,7 @@ def left_out_warnings(cluster: Cluster, refused: Iterable[RefusedPart], *, is_ov
     names_by_code: dict[str, list[str]] = {}
     first_by_code: dict[str, Problem] = {}
     for request, refusal in refused:
-        names_by_code.setdefault(refusal.code, []).append(_name_of_object(cluster, request))
+        names_by_code.setdefault(refusal.code, []).append(request.object_name(cluster))
         first_by_code.setdefault(refusal.code, refusal)
     verbs = ("was", "were") if is_over else ("is", "are")
     warnings = []
@@ -37,7 +37,3 @@ def left_out_warnings(cluster: Cluster, refused: Iterable[RefusedPart], *, is_ov
         text = f"{few_names(names)} {plural(len(names), *verbs)} left out. {first_by_code[code]}"
         warnings.append(Remark(Rating.WARNING, text, code, names[0]))
     return warnings
-
-
-def _name_of_object(cluster: Cluster, request: Request) -> str:
-    return next(iter(request.names(cluster).values()), request.title(cluster))

@@ -28,7 +28,7 @@ from hvgui.lab.forecasts.nodes.cluster_wide import (
     ClusterForecast,
 )
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
-from hvgui.requests.core.problems import Problem, is_unknown
+from hvgui.requests.core.problems import Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
 
 MODEL_BLACKOUT_SHARE = 0.15
@@ -122,6 +122,7 @@ def _find_harm(cluster: Cluster, draft: Forecast, first: ForecastRun, on_restart
     return replace(
         harm_of_moves(cluster, first.ended),
         fails=fails,
+        failures=caveats_of(blockers(first.problems)),
         is_complete=draft.result != "unfinished" and first.brief is None,
         caveats=caveats_of((*on_restarts, *unknowns)),
     )

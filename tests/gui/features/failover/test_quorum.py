@@ -23,12 +23,12 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.health.vote_diagram import lay_out as lay_out_votes
 from hvgui.gui.features.network.map_layout import lay_out, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.consequences import rated_consequences, stops_nodes
 from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
 from hvgui.gui.model.labels.network import partition_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.votes import count_votes, survivals, vote_of
+from hvgui.lab.forecasts.answers.foreseen_losses import foreseen_losses, stops_nodes
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
@@ -210,7 +210,7 @@ def test_partition_is_described_and_drawn_in_groups() -> None:
 
 
 def _consequences(cluster: Cluster, requests: tuple[Request, ...]) -> list[str]:
-    return [remark.text for remark in rated_consequences(cluster, requests)]
+    return [remark.text for remark in foreseen_losses(cluster, requests)]
 
 
 def _firewall(node: int) -> MisconfigureNode:

@@ -1,4 +1,4 @@
-"""Describes what requests would cost the cluster: quorum, nodes, and VMs that no other node can host."""
+"""What the records alone tell of the losses of requests: quorum, nodes and connections. It needs no trial."""
 
 from __future__ import annotations
 
@@ -11,16 +11,15 @@ from hvgui.cluster.records.changes import Record
 from hvgui.cluster.records.failover import isolation_seconds
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import Tally
-from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.quorum import QuorumStatus, assigned_votes, quorum_status
 from hvgui.cluster.rules.storage.storage_access import keeps_storage
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.nodes.drain_checks import still_there
 from hvgui.requests.checks.nodes.witness_checks import after_leaving
 from hvgui.requests.core.request import Request, node_names
@@ -29,45 +28,36 @@ from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import ResetVm, TurnOffVm
 
+STOPS_CLUSTER = "stops-cluster"
 _HARD_STOPS = (TurnOffVm, ResetVm)
 
 
-def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
-    """Return what would be lost, and a warning if no vote would be left to spare."""
+def foreseen_losses(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
+    """Return what would be lost, and a note if no vote would be left to spare."""
     changed = _cluster_after(cluster, requests)
     if changed is None:
-        return _lost_connections(cluster, requests)
+        return []
     before = quorum_status(cluster)
     after = quorum_status(changed)
-    remarks = [
-        Remark(Rating.BAD, sentence, "stops-cluster", THE_CLUSTER)
-        for sentence in _quorum_losses(cluster, changed, before, after)
-    ]
+    losses = " ".join(_quorum_losses(cluster, changed, before, after))
+    remarks = [Remark(Rating.BAD, losses, STOPS_CLUSTER, cluster.name)] if losses else []
     if before.active and after.active:
         tally = _tally_after_dynamic_quorum(changed, after)
         if tally.spare == 0 and before.tally.spare > 0:
-            remarks.append(
-                Remark(
-                    Rating.WARNING,
-                    tr("The cluster will keep running with {tally}.", tally=tally),
-                    "fewer-votes",
-                    THE_CLUSTER,
-                )
-            )
+            remarks.append(Remark(NEUTRAL, f"The cluster will keep running with {tally}."))
     return remarks
 
 
-def _lost_connections(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
+def lost_connection_notes(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
+    """Return what the clients of VMs lose whose power is cut. That was asked for, so it's only a note."""
     vms = [cluster.vms.get(request.vm) for request in requests if isinstance(request, _HARD_STOPS)]
     running = [vm for vm in vms if vm is not None and vm.is_running]
     if not counts_clients(cluster, (vm.id for vm in running)):
-        text = counted(len(running), "Its clients will be disconnected.", "Their clients will be disconnected.")
-        return [Remark(Rating.IN_PROGRESS, text)]
+        return [Remark(NEUTRAL, f"{plural(len(running), 'Its', 'Their')} clients will be disconnected.")]
     count = sum(vm.clients.connections for vm in running)
     if not count:
         return []
-    text = counted(count, "{count} client connection will be lost.", "{count} client connections will be lost.")
-    return [Remark(Rating.IN_PROGRESS, text)]
+    return [Remark(NEUTRAL, f"{count:,} client {plural(count, 'connection', 'connections')} will be lost.")]
 
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
@@ -124,39 +114,28 @@ def _quorum_losses(cluster: Cluster, changed: Cluster, before: QuorumStatus, aft
     if not before.active:
         return
     if not after.active:
-        yield tr(
-            "The cluster will stop because it loses quorum ({tally}). All clustered virtual machines of "
-            "{cluster} will stop.",
-            tally=after.tally,
-            cluster=cluster.name,
-        )
+        yield f"The cluster will stop because it loses quorum ({after.tally})."
+        yield f"All clustered virtual machines of {cluster.name} will stop."
         return
     cut_off = _cut_off(changed, before, after)
-    if cut_off:
-        names = node_names(cluster, cut_off)
-        vms = [vm for node in cut_off for vm in still_there(cluster, node)]
-        seconds = isolation_seconds(cluster.profile, cluster.resiliency) if vms else 0.0
-        template = (
-            "{names} will lose communication with the other nodes. The Cluster service will stop there, together "
-            "with {vms}."
-        )
-        if seconds:
-            template = (
-                "{names} will lose communication with the other nodes. If that lasts longer than {time}, {vms} will "
-                "start on other nodes."
-            )
-        elif not vms:
-            template = "{names} will lose communication with the other nodes. The Cluster service will stop there."
-        yield tr(
-            template, names=names, vms=counted(len(vms), "{count} VM", "{count} VMs"), time=format_seconds(seconds)
-        )
-        paused = sum(not keeps_storage(cluster, vm) for vm in vms) if seconds else 0
-        if paused:
-            yield counted(
-                paused,
-                "{count} VM will be paused until then, because isolated nodes can't access Cluster Shared Volumes.",
-                "{count} VMs will be paused until then, because isolated nodes can't access Cluster Shared Volumes.",
-            )
+    if not cut_off:
+        return
+    yield f"{node_names(cluster, cut_off)} will lose communication with the other nodes."
+    vms = [vm for node in cut_off for vm in still_there(cluster, node)]
+    seconds = isolation_seconds(cluster.profile, cluster.resiliency)
+    if not vms:
+        yield "The Cluster service will stop there."
+    elif not seconds:
+        yield f"The Cluster service will stop there, together with {_count_vms(len(vms))}."
+    else:
+        yield f"If that lasts longer than {format_seconds(seconds)}, {_count_vms(len(vms))} will start on other nodes."
+        if paused_count := sum(not keeps_storage(cluster, vm) for vm in vms):
+            why = "isolated nodes can't access Cluster Shared Volumes"
+            yield f"{_count_vms(paused_count)} will be paused until then, because {why}."
+
+
+def _count_vms(count: int) -> str:
+    return f"{count:,} {plural(count, 'VM', 'VMs')}"
 
 
 def _tally_after_dynamic_quorum(changed: Cluster, after: QuorumStatus) -> Tally:
