@@ -27,6 +27,7 @@ NEEDS_CLUSTER = "needs-cluster"
 NOT_READ = "not-read"
 NOT_KNOWN = "not-known"
 NODE_SILENT = "node-silent"
+MEMORY_ASSUMED = "memory-assumed"
 NOT_SIMULATED = "not-simulated"
 """The warning that the lab lacks what a request works on, because that wasn't read. It's accepted, and does nothing."""
 UNKNOWN_CODES = frozenset(
@@ -34,6 +35,7 @@ UNKNOWN_CODES = frozenset(
         NOT_READ,
         NOT_KNOWN,
         NODE_SILENT,
+        MEMORY_ASSUMED,
         NOT_SIMULATED,
         "files-not-read",
         "switch-not-read",

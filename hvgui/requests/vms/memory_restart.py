@@ -96,6 +96,9 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
             problems += tuple(stop_merge_warnings(cluster, (vm,)))
         return problems
 
+    def doubts(self, cluster: Cluster) -> Iterable[Problem]:
+        return self.change.doubts(cluster)
+
     def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
         return [self.restart(cluster).stop]
 

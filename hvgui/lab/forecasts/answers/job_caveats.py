@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, caveats_of_many_moves
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
+from hvgui.requests.checks.nodes.silent_nodes import silent_node_doubts
 from hvgui.requests.core.problems import Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.maintenance import PatchNodes
@@ -23,6 +25,14 @@ WITHOUT_MEMORY = "without-memory"
 def loses_stored_data(problem: Problem) -> bool:
     """Return whether a warning says that stored data is surely lost. Cutting the power only may lose unsaved work."""
     return problem.code == DATA_LOSS
+
+
+def with_doubts(cluster: Cluster, requests: Sequence[Request], problems: Sequence[Problem]) -> list[Problem]:
+    """Return the problems of the checks with what a forecast only assumes. One unknown of an object is enough."""
+    doubted = {problem.subject for problem in problems if is_unknown(problem)}
+    doubts = (doubt for request in requests for doubt in request.doubts(cluster))
+    further = (doubt for doubt in doubts if doubt.subject not in doubted)
+    return [*problems, *silent_node_doubts(cluster, requests), *further]
 
 
 def harm_of_refusal(problems: tuple[Problem, ...]) -> Harm:

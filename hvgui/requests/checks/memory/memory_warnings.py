@@ -16,8 +16,9 @@ from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.numa import largest_numa_node
-from hvgui.cluster.rules.vms.dynamic_memory import is_driver_silent, reclaimable_bytes, why_it_stands
+from hvgui.cluster.rules.vms.dynamic_memory import is_driver_silent, is_starving, reclaimable_bytes, why_it_stands
 from hvgui.cluster.rules.vms.guests import is_linux
+from hvgui.cluster.rules.vms.peak_demand import find_peak_demand
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.assumptions import heartbeat_warnings
@@ -34,6 +35,7 @@ LINUX_MINIMUM_BYTES = 512 * MIB
 """An estimate. Each distribution names its own minimum."""
 WEIGHT_STEP = 100
 """Set-VMMemory takes the weight as a priority from 0 to 100."""
+MEMORY_FILE_ROOM = "memory-file-room"
 _USE_STATIC = "Use static memory."
 
 
@@ -156,17 +158,22 @@ def _startup_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySett
 
 
 def _memory_file_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
-    if settings.most_bytes <= vm.memory.settings.most_bytes:
-        return
     file_room = memory_file_room(cluster, vm)
     if file_room is None:
         return
     place, room_bytes = file_room
     reachable_bytes = vm.assigned_bytes + room_bytes
-    if reachable_bytes < min(settings.most_bytes, cluster.nodes[vm.owner].memory_for_vms_bytes):
+    if reachable_bytes >= min(settings.most_bytes, cluster.nodes[vm.owner].memory_for_vms_bytes):
+        return
+    if settings.most_bytes > vm.memory.settings.most_bytes or _needs_more_than(cluster, vm, reachable_bytes):
         reachable, maximum = format_compared_bytes(reachable_bytes, settings.most_bytes)
         text = f"{vm.name} can only grow to {reachable} of {maximum} because {place} has no room for its memory file."
-        yield warning("memory-file-room", text, "Free some space.", subject=vm.name)
+        yield warning(MEMORY_FILE_ROOM, text, "Free some space.", subject=vm.name)
+
+
+def _needs_more_than(cluster: Cluster, vm: VirtualMachine, size_bytes: int) -> bool:
+    peak = find_peak_demand(cluster, vm)
+    return peak is not None and is_starving(peak.size_bytes, size_bytes)
 
 
 def maximum_notes(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.tasks import Phase, Task, TaskState
+from hvgui.cluster.records.tasks import Phase, Task
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import (
@@ -19,24 +19,17 @@ from hvgui.cluster.results.brief import (
     extended,
     find_worse_reason,
     is_made_conditional,
-    rests_on,
 )
-from hvgui.cluster.results.harm_answer import at_most_amber, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.rules.vms.memory_surplus import BALLOON_WAIT_SECONDS, is_day_in_fast_motion
-from hvgui.cluster.rules.vms.restart_time import format_restart
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
 from hvgui.gui.features.vms.memory.diagnosis import (
-    NODE_IS_FULL,
-    NODE_IS_TOO_SMALL,
     MemoryDiagnosis,
     MemoryRemark,
     describe_shortage,
-    doubt_on,
     seriousness,
 )
 from hvgui.gui.features.vms.memory.figures import large_figures, more_figures, shortage_figures
@@ -49,13 +42,14 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.model.labels.remarks import remarks_of
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.requests.checks.memory.memory_checks import WEIGHT
+from hvgui.requests.checks.memory.memory_doubts import memory_doubts
 from hvgui.requests.checks.memory.memory_shortage import (
     DEMAND_ABOVE_LIMIT,
     UNMET_DEMAND,
     MemoryShortage,
-    is_limit_assumed,
 )
 from hvgui.requests.checks.memory.memory_warnings import maximum_notes, memory_warnings
 from hvgui.requests.conditions.condition import Fix
@@ -85,9 +79,9 @@ class _FullAnswer(NamedTuple):
 
 
 def answer_of(job: MemoryJob, _view: ClusterView | None = None) -> Brief:
-    """Return the answer for the job's phase."""
+    """Return the answer for the job's phase. A change that can be sent has its words in `draft_words.py`."""
     if job.phase is JobPhase.DRAFTING:
-        return _while_drafting(job.outlook)
+        return _while_unchanged(job.outlook)
     if job.phase.is_active:
         return _while_active(job)
     if job.phase is JobPhase.DONE:
@@ -106,7 +100,8 @@ def _worst_first(reasons: list[Remark]) -> Brief:
 # Before the change
 
 
-def _while_drafting(outlook: MemoryOutlook) -> Brief:
+def _while_unchanged(outlook: MemoryOutlook) -> Brief:
+    """Return why the form has no change to send, or else how the VMs fare as they are."""
     draft = outlook.draft
     if draft.input_error:
         return Brief(draft.input_error, Rating.BAD)
@@ -116,8 +111,6 @@ def _while_drafting(outlook: MemoryOutlook) -> Brief:
     reasons = list(remarks_of(problems[:_MAX_LISTED_PROBLEMS], Assessment()))
     if draft.obstacle:
         return _worst_first(reasons)
-    if draft.restarted_vms:
-        return _led_by_restart(outlook, reasons)
     return _in_few_words(outlook, reasons, running_job_text(jobs_of(outlook.bridge, outlook.shown_vm.id)))
 
 
@@ -153,70 +146,21 @@ def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> 
         _, cure = replace(brief, outcome="").headline_and_quiet_line
         quiet_line = "" if cure else lines.pop(0)
         brief = replace(brief, outcome=f"{quiet_line} {news}".strip())
-        return with_explanations(brief, [*lines, *_notes(outlook, brief.rating), _slow_balloon_note(outlook)])
-    if brief.rating is Rating.GOOD and (note := _new_maximum_above_node(outlook)):
-        node = outlook.cluster.nodes[outlook.shown_vm.owner]
-        lines = [tr("Its maximum exceeds {node}'s memory.", node=node.name), note.text, *lines]
-        brief = replace(brief, remarks=tuple(remark for remark in brief.remarks if remark != note))
+        return with_explanations(brief, [*lines, *_notes(outlook, brief.rating), slow_balloon_note(outlook)])
     lines = list(filter(None, (news, *lines, *_notes(outlook, brief.rating))))
     quiet_line = lines.pop(0) if lines else ""
-    if brief.rating is Rating.GOOD and outlook.draft.changes:
-        effect = tr("Nothing is interrupted.") if outlook.is_measured else tr("Clients stay connected.")
-        quiet_line = f"{quiet_line} {effect}".strip()
-    return with_explanations(replace(brief, outcome=quiet_line), [*lines, _slow_balloon_note(outlook)])
+    return with_explanations(replace(brief, outcome=quiet_line), [*lines, slow_balloon_note(outlook)])
 
 
-def _new_maximum_above_node(outlook: MemoryOutlook) -> Remark | None:
-    """Return the note on such a maximum if it was just entered. One that the VM has already is no news."""
-    vm = outlook.shown_vm
-    drafted = outlook.as_drafted(vm)
-    if drafted.memory.settings.most_bytes == vm.memory.settings.most_bytes:
-        return None
-    return next(iter(_notes_on_maximum(outlook)), None)
-
-
-def _notes_on_maximum(outlook: MemoryOutlook) -> list[Remark]:
+def notes_on_maximum(outlook: MemoryOutlook) -> list[Remark]:
+    """Return the note that the maximum of the VM in view limits nothing, if that is so."""
     vm = outlook.as_drafted(outlook.shown_vm)
     notes = list(maximum_notes(outlook.cluster, vm, vm.memory.settings))
     return list(remarks_of(notes, Assessment()))
 
 
-def _led_by_restart(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
-    """The interruption is certain, so it comes before any warning. Only a change that fails is worse."""
-    brief = _with_all_remarks(outlook, warnings).brief
-    headline, effect = _restart_lines(outlook)
-    if _restart_fails(outlook):
-        return replace(brief, outcome=f"{as_sentence(headline)} {effect}".strip())
-    brief = at_most_amber(brief)
-    explanations = [tr("They will be off at the same time.")] if len(outlook.draft.restarted_vms) > 1 else []
-    explanations.append(as_sentence(brief.sentence) if brief.rating is Rating.GOOD else brief.outcome)
-    remarks = brief.remarks
-    is_waiting = brief.rating is Rating.UNKNOWN and outlook.forecast.is_coming
-    if brief.rating is not Rating.GOOD and not is_waiting:
-        remarks = (Remark(brief.rating, as_sentence(brief.sentence), brief.code), *remarks)
-    if _is_short_after_restart(outlook, brief):
-        headline = tr("{vm} will restart with too little memory", vm=outlook.shown_vm.name)
-    # The code stays, so that the remedy of the worst warning is still offered.
-    brief = replace(brief, sentence=headline, rating=Rating.WARNING, outcome=effect, remarks=remarks)
-    return with_explanations(brief, [*explanations, _slow_balloon_note(outlook)])
-
-
-def _is_short_after_restart(outlook: MemoryOutlook, brief: Brief) -> bool:
-    """Return whether the figures and the remedy are those of a shortage of the only VM that restarts."""
-    vm = outlook.shown_vm
-    is_alone = len(outlook.draft.restarted_vms) == 1 and outlook.restarts(vm)
-    return is_alone and brief.code == DEMAND_ABOVE_LIMIT and outlook.find_shortage(vm) is not None
-
-
-def _restart_fails(outlook: MemoryOutlook) -> bool:
-    preview = outlook.forecast.preview
-    if preview is None or not outlook.forecast.is_current:
-        return False
-    return bool(blockers(preview.refusals)) or any(task.state is TaskState.FAILED for task in preview.tasks)
-
-
 def _judgments(outlook: MemoryOutlook) -> dict[VmId, Remark]:
-    return {vm.id: _judgment_on(outlook, vm) for vm in outlook.judged_vms}
+    return {vm.id: describe_memory(outlook, vm) for vm in outlook.judged_vms}
 
 
 def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAnswer:
@@ -224,8 +168,8 @@ def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAn
     judgments = _judgments(outlook)
     lead = judgments[outlook.shown_vm.id]
     reasons = [judgment for judgment in judgments.values() if judgment.rating.is_trouble]
-    reasons += map(describe_shortage, _find_shortages(outlook))
-    if any(reason.code in (NODE_IS_FULL, NODE_IS_TOO_SMALL) for reason in reasons):
+    reasons += map(describe_shortage, find_shortages(outlook))
+    if any(reason.code == UNMET_DEMAND for reason in reasons):
         # The forecast tells the same more precisely.
         warnings = [warning for warning in warnings if warning.code != UNMET_DEMAND]
     reasons += warnings
@@ -236,17 +180,13 @@ def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAn
         # The judgment would only say the same in other words.
         lead = next((warning for warning in warnings if warning.code in _NOT_ADJUSTED_CODES), lead)
     details = [more_figures(outlook)]
-    preview = outlook.forecast.preview
-    if preview is not None and outlook.forecast.is_current:
-        reasons += remarks_of(blockers(preview.refusals), preview.consequences)
-        details.append(rests_on(preview.consequences))
     reasons += _doubts(outlook)
-    reasons += _notes_on_maximum(outlook)
+    reasons += notes_on_maximum(outlook)
     figures = tuple(large_figures(outlook))
     brief = extended(Brief("", figures=figures).with_lead(lead), reasons, details)
-    if brief.code == DEMAND_ABOVE_LIMIT and (shortage := next(_find_shortages(outlook), None)):
+    if brief.code == DEMAND_ABOVE_LIMIT and (shortage := next(find_shortages(outlook), None)):
         brief = replace(brief, figures=shortage_figures(shortage))
-    elif brief.code == UNMET_DEMAND:
+    elif brief.code == UNMET_DEMAND and not any(judgment.key == brief.lead.key for judgment in judgments.values()):
         # The memory that is free now would seem to contradict it, and the sentence has the figures that matter.
         brief = replace(brief, figures=())
     leader = find_worse_reason(lead.rating, reasons) or lead
@@ -262,14 +202,14 @@ def _list_outcome_lines(brief: Brief, lead: Remark, leader: Remark) -> list[str]
     return [brief.outcome]
 
 
-def _find_shortages(outlook: MemoryOutlook) -> Iterator[MemoryShortage]:
+def find_shortages(outlook: MemoryOutlook) -> Iterator[MemoryShortage]:
     """Yield the VMs whose own limits are too low, in the order in which the answer names them."""
     shown = outlook.shown_vm
     others = (vm for vm in outlook.judged_vms if vm.id != shown.id)
     return filter(None, map(outlook.find_shortage, (shown, *others)))
 
 
-def _slow_balloon_note(outlook: MemoryOutlook) -> str:
+def slow_balloon_note(outlook: MemoryOutlook) -> str:
     """Say how long the balloon waits, or else that the lab's takes seconds where a real one may not."""
     vm = outlook.at_end_of_forecast(outlook.shown_vm) or outlook.shown_vm
     usual_wait = format_seconds(BALLOON_WAIT_SECONDS)
@@ -307,20 +247,16 @@ def _why_no_forecast(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark | Non
     return None
 
 
-def _judgment_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
+def describe_memory(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
+    """Return whether a VM gets what it needs in the forecast."""
     shortage = outlook.find_shortage(vm)
     if why := _why_no_forecast(outlook, vm):
         # A shortage needs no forecast, but a node that doesn't answer is more urgent.
         is_node_silent = outlook.cluster.nodes[vm.owner].unanswered_since_ns is not None
         return why if shortage is None or is_node_silent else describe_shortage(shortage)
-    settings = outlook.drafted_settings(vm)
-    if settings.dynamic and vm.assigned_bytes and is_limit_assumed(outlook.cluster, vm, settings):
-        return Remark(
-            Rating.UNKNOWN,
-            tr("The maximum of {vm} wasn't read, so it is assumed.", vm=vm.name),
-            "maximum-assumed",
-            vm.name,
-        )
+    doubts = caveats_of(memory_doubts(outlook.cluster, vm, outlook.drafted_settings(vm)))
+    if doubts and shortage is None:
+        return doubts[0]
     is_played = outlook.is_played(vm)
     judge = MemoryDiagnosis(
         outlook.cluster,
@@ -348,36 +284,17 @@ def _seconds_until_balloon(outlook: MemoryOutlook, vm: VirtualMachine) -> float 
 
 def _doubts(outlook: MemoryOutlook) -> Iterator[Remark]:
     for vm in outlook.judged_vms:
-        if doubt := doubt_on(outlook.cluster, vm, is_demand_given=outlook.is_measured):
-            yield doubt
+        yield from caveats_of(memory_doubts(outlook.cluster, vm, outlook.drafted_settings(vm)))
     if len(outlook.vms) > MAX_JUDGED_VMS:
         text = "The settings of all VMs are checked, but only the first {count} are forecast."
         yield Remark(Rating.UNKNOWN, tr(text, count=MAX_JUDGED_VMS), "not-judged")
-
-
-def _restart_lines(outlook: MemoryOutlook) -> tuple[str, str]:
-    """Return the headline of a restart, and what it means for clients."""
-    records = outlook.cluster.vms
-    vms = [records[vm] for vm in outlook.draft.restarted_vms if vm in records]
-    headline = tr("{vms} will restart", vms=few_names([vm.name for vm in vms]))
-    clients = ""
-    if outlook.is_measured or not counts_clients(outlook.cluster, (vm.id for vm in vms)):
-        clients = counted(len(vms), "Its clients", "Their clients")
-    elif count := sum(vm.clients.connections for vm in vms):
-        clients = counted(count, "{count} client", "{count} clients")
-    if outlook.restart_seconds is None:
-        return headline, tr("{clients} will be disconnected.", clients=clients) if clients else ""
-    template = "{clients} will be disconnected for about {time}." if clients else "That takes about {time}."
-    return headline, tr(template, clients=clients, time=format_restart(outlook.cluster, outlook.restart_seconds))
 
 
 def _notes(outlook: MemoryOutlook, rating: Rating) -> Iterator[str]:
     """Yield what else is worth knowing. The first note is the quiet line of an answer that has no reason."""
     vm = outlook.shown_vm
     if len(outlook.vms) > 1:
-        yield _note_on_several(outlook, rating)
-    elif outlook.draft.changes:
-        yield tr("The change needs no restart.")
+        yield _note_on_several(rating)
     elif not vm.memory.settings.dynamic:
         yield from _notes_on_static(vm)
     elif outlook.is_measured:
@@ -392,9 +309,7 @@ def _notes_on_static(vm: VirtualMachine) -> Iterator[str]:
     yield tr("With Dynamic Memory it would, if its applications support that.")
 
 
-def _note_on_several(outlook: MemoryOutlook, rating: Rating) -> str:
-    if count := len(outlook.draft.changes):
-        return counted(count, "{count} VM changes, without a restart.", "{count} VMs change, without a restart.")
+def _note_on_several(rating: Rating) -> str:
     if rating is Rating.GOOD:
         return tr("No other selected VM is held back by its settings or its node.")
     return ""
@@ -406,12 +321,13 @@ def _note_on_several(outlook: MemoryOutlook, rating: Rating) -> str:
 def remedy_for_shortage(outlook: MemoryOutlook, code: str) -> Fix | None:
     """Return the settings that help the VM whose shortage the answer leads with."""
     if code == DEMAND_ABOVE_LIMIT:
-        return offer_cure(next(_find_shortages(outlook), None))
-    if code != NODE_IS_FULL:
+        return offer_cure(next(find_shortages(outlook), None))
+    if code != UNMET_DEMAND:
         return None
     candidates = [outlook.shown_vm, *outlook.judged_vms]
-    worst_vm = max(candidates, key=lambda vm: seriousness(_judgment_on(outlook, vm)))
-    return _higher_weight(outlook, worst_vm)
+    worst_vm = max(candidates, key=lambda vm: seriousness(describe_memory(outlook, vm)))
+    remark = describe_memory(outlook, worst_vm)
+    return _higher_weight(outlook, worst_vm) if isinstance(remark, MemoryRemark) and remark.is_node_full else None
 
 
 def _higher_weight(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
@@ -458,7 +374,7 @@ def _when_done(job: MemoryJob) -> Brief:
     """Lead with the change. What the forecast says of the new settings follows, unless that is trouble or a doubt."""
     applied = tr("The new settings were applied")
     lacks_forecast = not job.wants_forecasts or job.forecast.is_coming
-    if lacks_forecast and not any(_find_shortages(job.outlook)):
+    if lacks_forecast and not any(find_shortages(job.outlook)):
         return Brief(applied, Rating.GOOD, figures=tuple(large_figures(job.outlook)))
     problems = []
     for vm in job.outlook.judged_vms:

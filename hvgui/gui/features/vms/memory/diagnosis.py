@@ -1,4 +1,7 @@
-"""Says in a few words whether a VM gets the memory that it needs, and what stands in the way if it doesn't."""
+"""Says in a few words whether a VM gets the memory that it needs, and what stands in the way if it doesn't.
+
+Its ratings describe a VM as it is. A draft only takes its words, for what the judge has found.
+"""
 
 from __future__ import annotations
 
@@ -10,16 +13,14 @@ from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.results.brief import Remark, as_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, gap_clause
+from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import (
     BALLOON_BYTES_PER_SECOND,
     HOT_ADD_BYTES_PER_SECOND,
@@ -30,8 +31,7 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     target_bytes,
     why_it_stands,
 )
-from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, source_of_demand
-from hvgui.cluster.rules.vms.played_demand import with_usual_demand
+from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
@@ -39,11 +39,9 @@ from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_la
 from hvgui.gui.features.vms.memory.outlook import MemoryPath
 from hvgui.gui.model.labels.vms import shows_unmonitored, vm_state
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.memory.memory_shortage import DEMAND_ABOVE_LIMIT, MemoryShortage, name_peak
+from hvgui.requests.checks.memory.memory_shortage import DEMAND_ABOVE_LIMIT, UNMET_DEMAND, MemoryShortage, name_peak
+from hvgui.requests.checks.memory.memory_warnings import MEMORY_FILE_ROOM
 from hvgui.requests.checks.storage.storage_checks import memory_file_room
-
-NODE_IS_FULL = "node-is-full"
-NODE_IS_TOO_SMALL = "node-is-too-small"
 
 _FULL_BYTES = 16 * MIB
 """A node with less than this available has nothing to give."""
@@ -56,6 +54,8 @@ class MemoryRemark(Remark, frozen=True, gc=False):
     """A headline of a few words, its reason, and what is only shown on request."""
     starves: bool = False
     """Whether the VM lacks more than its buffer."""
+    is_node_full: bool = False
+    """Whether other VMs have the memory that it lacks."""
 
     def followed_by(self, line: str) -> MemoryRemark:
         """Return the remark with one more sentence."""
@@ -139,7 +139,7 @@ class MemoryDiagnosis:
             return self._static()
         if why := why_it_stands(self.cluster, self.vm):
             return Remark(Rating.IN_PROGRESS, why)
-        remark = self._unknown_demand() or self._held_back() or self._still_growing() or self._enough()
+        remark = self._held_back() or self._still_growing() or self._enough()
         if not self.path.moves_to:
             return remark
         return remark.followed_by(tr("Then it will migrate to {node}.", node=self.path.moves_to))
@@ -147,9 +147,7 @@ class MemoryDiagnosis:
     def _remark(self, rating: Rating, headline: str, reason: str = "", **values: str) -> MemoryRemark:
         names = {"vm": self.vm.name, "node": self.cluster.nodes[self.vm.owner].name}
         headline = tr(headline, **names, **values)
-        remark = MemoryRemark(
-            rating, headline, "short-of-memory" if rating.is_trouble else "", self.vm.name, lines=(headline,)
-        )
+        remark = MemoryRemark(rating, headline, "", self.vm.name, lines=(headline,))
         if not reason:
             return remark
         is_assumed = "{size}" in reason and rests_on_stand_in(self.cluster, self.vm, Input.VM_MEMORY)
@@ -171,27 +169,16 @@ class MemoryDiagnosis:
         is_resized = size_bytes != self.vm.assigned_bytes
         if is_resized:
             reason = "Its static memory will be {size}."
-            enough = self._remark(Rating.GOOD, "{vm} will have enough", reason, size=size_text(size_bytes))
-            return self._unknown_demand() or enough
+            return self._remark(Rating.GOOD, "{vm} will have enough", reason, size=size_text(size_bytes))
         return self._remark(Rating.IN_PROGRESS, "{vm} has static memory")
 
     # How well the demand is known
-
-    def _unknown_demand(self) -> MemoryRemark | None:
-        if self.peak is not None:
-            return None
-        headline = _describe_guessed_demand(self.cluster, self.vm)
-        return MemoryRemark(Rating.UNKNOWN, headline, "outlook-unknown", self.vm.name, lines=(headline,))
 
     def _qualify(self, good_news: MemoryRemark) -> MemoryRemark:
         """Promise no more than the readings of a real VM show."""
         peak = self._own_peak
         if peak is None or peak.basis is DemandBasis.PATTERN:
             return good_news
-        if peak.is_lower_bound:
-            reason = "Its table gives only one figure, {demand}."
-            demand = size_text(peak.size_bytes)
-            return self._remark(Rating.UNKNOWN, "The peak of {vm} isn't known", reason, demand=demand)
         headline, *reasons = good_news.lines
         highest = tr("Its {peak} is {size}.", peak=tr(name_peak(peak)), size=size_text(peak.size_bytes))
         if peak.basis is DemandBasis.MOMENTS:
@@ -252,11 +239,11 @@ class MemoryDiagnosis:
         size, demand = _compared(reachable_bytes, demand_bytes)
         remark = self._remark(SHORTAGE_RATING, "{node} is too small for {vm}", reason, size=size, demand=demand)
         remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
-        return _Limit(
-            reachable_bytes,
-            replace(remark, code=NODE_IS_TOO_SMALL, margin=MarginKey(StandingQuestion.MEMORY, self.vm.owner)),
-            is_of_node=True,
-        )
+        return _Limit(reachable_bytes, self._as_unmet_demand(remark), is_of_node=True)
+
+    def _as_unmet_demand(self, remark: MemoryRemark) -> MemoryRemark:
+        node = self.cluster.nodes[self.vm.owner]
+        return replace(remark, code=UNMET_DEMAND, subject=node.name, margin=MarginKey(StandingQuestion.MEMORY, node.id))
 
     def _file_limit(self) -> _Limit | None:
         file_room = memory_file_room(self.cluster, self.vm)
@@ -271,7 +258,7 @@ class MemoryDiagnosis:
         remark = self._remark(
             SHORTAGE_RATING, "{vm} can't grow enough", reason, size=size_text(reachable_bytes), place=place
         )
-        remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
+        remark = replace(remark, code=MEMORY_FILE_ROOM, starves=is_starving(demand_bytes, reachable_bytes))
         return _Limit(reachable_bytes, remark.followed_by(tr("Free some space.")))
 
     def _short(self, shortage: _Shortage) -> MemoryRemark:
@@ -293,7 +280,7 @@ class MemoryDiagnosis:
         remark = replace(remark, starves=starves)
         if not self.path.moves_to:
             remark = remark.followed_by(tr("Raise its weight, or move a VM to another node."))
-        return replace(remark, code=NODE_IS_FULL, margin=MarginKey(StandingQuestion.MEMORY, self.vm.owner))
+        return self._as_unmet_demand(replace(remark, is_node_full=True))
 
     def _worst_shortage(self) -> _Shortage | None:
         assigned = self.path.assigned_bytes
@@ -411,34 +398,6 @@ class MemoryDiagnosis:
         time = rough_time(self.wait_seconds + (assigned_bytes - final_bytes) / BALLOON_BYTES_PER_SECOND)
         reason = "The balloon will take back {size} within about {time}."
         return self._remark(Rating.GOOD, headline, reason, size=size, time=time)
-
-
-def doubt_on(cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> Remark | None:
-    """Return which figure of a remark is only a default. `is_demand_given`: it was just measured."""
-    if reason := _why_sizes_are_assumed(cluster, vm):
-        return Remark(Rating.WARNING, reason, "sizes-assumed", vm.name)
-    if is_demand_given or not vm.assigned_bytes:
-        return None
-    vm = with_usual_demand(vm)  # A played demand says nothing about the guest.
-    if source_of(cluster, Input.MEMORY_DEMAND, vm).is_guess:
-        return Remark(Rating.UNKNOWN, _describe_guessed_demand(cluster, vm), "demand-assumed", vm.name)
-    return None
-
-
-def _describe_guessed_demand(cluster: Cluster, vm: VirtualMachine) -> str:
-    if source_of_demand(cluster, vm) is Source.ESTIMATED:
-        return tr("The demand of {vm} is an estimate.", vm=vm.name)
-    return tr("The demand of {vm} wasn't read, so it is assumed.", vm=vm.name)
-
-
-def _why_sizes_are_assumed(cluster: Cluster, vm: VirtualMachine) -> str:
-    if source_of(cluster, Input.VM_MEMORY, vm) is Source.ASSUMED:
-        return tr("The memory of {vm} wasn't read, so these sizes are assumed.", vm=vm.name)
-    if source_of(cluster, Topic.VM_STATES, vm).is_stand_in:
-        return tr("{vm} is assumed to be off. Its state wasn't read, so it may be running.", vm=vm.name)
-    if vm.assigned_bytes and (gap := doubt_on_free_memory(cluster, vm.owner)):
-        return tr("The node's free memory is assumed, because {reason}.", reason=gap_clause(cluster, gap))
-    return ""
 
 
 def _is_same(first_bytes: float, second_bytes: float) -> bool:

@@ -1,0 +1,135 @@
+"""The words and figures for a change of memory that can be sent. Its color and its warnings are the judge's."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
+from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, as_sentence
+from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST
+from hvgui.cluster.results.harm_answer import few_names
+from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.vms.restart_time import format_restart
+from hvgui.gui.features.vms.memory.answer import describe_memory, find_shortages, notes_on_maximum, slow_balloon_note
+from hvgui.gui.features.vms.memory.diagnosis import MemoryRemark, describe_shortage
+from hvgui.gui.features.vms.memory.figures import large_figures, more_figures, shortage_figures
+from hvgui.gui.features.vms.memory.job import MemoryJob
+from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
+from hvgui.gui.jobs.answers.draft_answer import find_trial
+from hvgui.gui.jobs.answers.sentences import with_explanations, without_duration
+from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.judge import judge, reasons_of
+from hvgui.requests.checks.memory.memory_shortage import DEMAND_ABOVE_LIMIT
+
+
+def draft_words(job: MemoryJob) -> Brief:
+    """Return what the change does, with the dialog's own words for the shortages that the judge has found."""
+    outlook = job.outlook
+    trial = find_trial(job)
+    if trial is None or not job.forecast.is_current:
+        return replace(without_duration(job.forecast), figures=tuple(large_figures(outlook)))
+    if outlook.restart_seconds is None:
+        return Brief(tr("The forecast ended before the change was complete."), code=NOT_FORECAST)
+    reasons = reasons_of(judge(*trial))
+    shortages = list(_reword_shortages(outlook, reasons))
+    if outlook.draft.restarted_vms:
+        words = _describe_restart(outlook, shortages)
+    elif shortages:
+        words = _led_by_shortage(outlook, shortages)
+    else:
+        words = _describe_change(outlook, reasons)
+    words = replace(words, figures=_list_figures(outlook, shortages, reasons))
+    words = with_explanations(words, [slow_balloon_note(outlook)])
+    return replace(words, details=(*words.details, more_figures(outlook)))
+
+
+def _reword_shortages(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Iterator[MemoryRemark]:
+    """Yield those of the judge's reasons that the graphs explain, beginning with the VM in view."""
+    untold = {reason.key for reason in reasons}
+    described = (describe_memory(outlook, vm) for vm in (outlook.shown_vm, *outlook.judged_vms))
+    for remark in (*described, *map(describe_shortage, find_shortages(outlook))):
+        if isinstance(remark, MemoryRemark) and remark.key in untold:
+            untold.remove(remark.key)
+            yield remark
+
+
+def _led_by_shortage(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) -> Brief:
+    first, *others = shortages
+    headline, reason, *explanations = first.lines
+    words = Brief("", remarks=tuple(others)).with_lead(replace(first, text=headline))
+    words = replace(words, outcome=f"{reason} {_describe_other_job(outlook)}".strip())
+    return with_explanations(words, [*explanations, _describe_scope(outlook)])
+
+
+def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief:
+    """Promise enough memory only if nothing says otherwise: a minute's forecast doesn't know the week."""
+    vm = outlook.shown_vm
+    described = describe_memory(outlook, vm)
+    is_denied = _is_node_short(outlook, reasons)
+    notes = notes_on_maximum(outlook)
+    if described.rating in (Rating.GOOD, NEUTRAL) and isinstance(described, MemoryRemark) and not is_denied:
+        headline, *lines = described.lines
+    else:
+        count = len(outlook.draft.changes)
+        name = outlook.cluster.vms[next(iter(outlook.draft.changes))].name
+        headline = counted(count, "{vm} gets its new settings", "{count} VMs get their new settings", vm=name)
+        is_told = is_denied or any(reason.subject == vm.name for reason in reasons)
+        lines = [] if is_told else [as_sentence(described.text)]
+    if reasons:
+        words = Brief(headline, Rating.GOOD, tuple(notes), code=PROMISE)
+        return with_explanations(words, [_describe_scope(outlook)])
+    if notes and outlook.drafted_settings(vm).most_bytes != vm.memory.settings.most_bytes:
+        lines.insert(0, tr("Its maximum exceeds {node}'s memory.", node=outlook.cluster.nodes[vm.owner].name))
+    quiet_line, *explanations = filter(None, (_describe_other_job(outlook), *lines, _describe_scope(outlook)))
+    effect = tr("Nothing is interrupted.") if outlook.is_measured else tr("Clients stay connected.")
+    words = Brief(headline, Rating.GOOD, tuple(notes), outcome=f"{quiet_line} {effect}", code=PROMISE)
+    return with_explanations(words, explanations)
+
+
+def _is_node_short(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> bool:
+    margin = MarginKey(StandingQuestion.MEMORY, outlook.shown_vm.owner)
+    return any(reason.margin is not None and reason.margin.covers(margin) for reason in reasons)
+
+
+def _describe_scope(outlook: MemoryOutlook) -> str:
+    if len(outlook.vms) == 1:
+        return tr("The change needs no restart.")
+    templates = ("{count} VM changes, without a restart.", "{count} VMs change, without a restart.")
+    return counted(len(outlook.draft.changes), *templates)
+
+
+def _describe_other_job(outlook: MemoryOutlook) -> str:
+    return running_job_text(jobs_of(outlook.bridge, outlook.shown_vm.id))
+
+
+def _describe_restart(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) -> Brief:
+    """The interruption is certain, so it comes before any shortage."""
+    vms = [outlook.cluster.vms[vm] for vm in outlook.draft.restarted_vms if vm in outlook.cluster.vms]
+    headline = tr("{vms} will restart", vms=few_names([vm.name for vm in vms]))
+    if len(vms) == 1 and any(shortage.key == (DEMAND_ABOVE_LIMIT, vms[0].name) for shortage in shortages):
+        headline = tr("{vm} will restart with too little memory", vm=vms[0].name)
+    clients = ""
+    if outlook.is_measured or not counts_clients(outlook.cluster, (vm.id for vm in vms)):
+        clients = counted(len(vms), "Its clients", "Their clients")
+    elif count := sum(vm.clients.connections for vm in vms):
+        clients = counted(count, "{count} client", "{count} clients")
+    template = "{clients} will be disconnected for about {time}." if clients else "That takes about {time}."
+    effect = tr(template, clients=clients, time=format_restart(outlook.cluster, outlook.restart_seconds or 0.0))
+    words = Brief(headline, Rating.GOOD, (*shortages, *notes_on_maximum(outlook)), outcome=effect, code=INTERRUPTS)
+    described = describe_memory(outlook, outlook.shown_vm)
+    good_news = as_sentence(described.text) if described.rating is Rating.GOOD and not shortages else ""
+    return with_explanations(words, [tr("They will be off at the same time.") if len(vms) > 1 else "", good_news])
+
+
+def _list_figures(
+    outlook: MemoryOutlook, shortages: Sequence[MemoryRemark], reasons: Sequence[Remark]
+) -> tuple[Figure, ...]:
+    if shortages and shortages[0].code == DEMAND_ABOVE_LIMIT and (shortage := next(find_shortages(outlook), None)):
+        return shortage_figures(shortage)
+    if not shortages and _is_node_short(outlook, reasons):
+        return ()  # The memory that is free now would seem to contradict the warning.
+    return tuple(large_figures(outlook))
