@@ -34,6 +34,22 @@ class SentForecast(enum.Enum):
     """The forecast follows whatever happens meanwhile, such as a link that slows down."""
 
 
+class ForecastStage(enum.Enum):
+    """How far the answer to the latest question is."""
+
+    NEW = enum.auto()
+    """There has never been a question."""
+    UNASKED = enum.auto()
+    """There is no question at the moment."""
+    ASKED = enum.auto()
+    """A preview that is still there answers an earlier question, or is of the lab before a change."""
+    SKETCHED = enum.auto()
+    """The preview has the lines and figures, but not yet the harm."""
+    JUDGED = enum.auto()
+    """The preview is whole. It stays so while it's renewed for a later time."""
+    FAILED = enum.auto()
+
+
 class JobForecast(QObject):
     """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request.
 
@@ -48,40 +64,40 @@ class JobForecast(QObject):
         super().__init__(parent)
         self._bridge = bridge
         self._sent_forecast = sent_forecast
+        self.stage = ForecastStage.NEW
         self.preview: Preview | None = None
         """The latest answer. It stays while a newer one is calculated, so that the graph doesn't flicker."""
-        self.failure = ""
-        """Why there is no answer."""
         self.is_seen = True
         """False while its dialog is minimized. Time alone then doesn't renew it."""
         self.sketches = False
         self._question: PreviewQuestion | None = None
-        self._is_sketch_sent = False
-        self._has_sketch = False
+        self._why_failed = ""
         self._held_seconds: float | None = None
-        self._is_first_question = True
         self._query = LiveQuery("preview", bridge, self)
         self._query.answered.connect(self._on_answer)
         self._query.failed.connect(self._on_failure)
         self._query.outdated.connect(self._on_outdated)
-        self._is_current = False
         bridge.frame_arrived.connect(self._on_frame)
 
     @property
     def is_current(self) -> bool:
         """Whether `preview` answers the latest question. An answer must never be based on an outdated preview."""
-        return self.preview is not None and self._is_current
+        return self.stage in (ForecastStage.SKETCHED, ForecastStage.JUDGED)
 
     @property
     def is_coming(self) -> bool:
         """Whether the whole answer to the latest question is pending. Always False after a failure or `hold`."""
-        is_asked = self._question is not None and not self.failure and self._held_seconds is None
-        return is_asked and (not self.is_current or self.is_sketch)
+        return self.stage in (ForecastStage.ASKED, ForecastStage.SKETCHED) and self._held_seconds is None
 
     @property
     def is_sketch(self) -> bool:
         """Whether `preview` has the lines and figures of the latest question, but not yet its harm."""
-        return self.is_current and self._has_sketch
+        return self.stage is ForecastStage.SKETCHED
+
+    @property
+    def failure(self) -> str:
+        """Why there is no answer. Empty unless the forecast has failed."""
+        return self._why_failed if self.stage is ForecastStage.FAILED else ""
 
     @property
     def held_seconds(self) -> float | None:
@@ -99,27 +115,29 @@ class JobForecast(QObject):
         """Preview other requests, or none. A different question releases `hold`."""
         if question == self._question:
             return
+        earlier = self._question
         self._question = question
         self._held_seconds = None
-        self.failure = ""
-        self._is_current = False
+        self._query.watch(is_wanted=question is not None)
         if question is None:
+            self.stage = ForecastStage.UNASKED
             self.preview = None
-            self._query.watch(is_wanted=False)
+        elif self.is_current and earlier is not None and question.only_records_another_vm(earlier):
+            self._query.ask(partial(self._send, question))
         else:
-            self._query.watch(is_wanted=True)
             # The delay waits for typing, and nobody has typed before the first question.
-            self._query.ask(partial(self._send, question), at_once=self._is_first_question)
-            self._is_first_question = False
+            is_first = self.stage is ForecastStage.NEW
+            self.stage = ForecastStage.ASKED
+            self._query.ask(partial(self._send, question), at_once=is_first)
         self.changed.emit()
 
     def hold(self, began_seconds: float) -> None:
         """Freeze the forecast because its requests have been sent. A forecast for other requests is discarded."""
         self._held_seconds = began_seconds
         self._query.watch(is_wanted=False)
-        if not self.is_current or self.is_sketch:
+        if self.stage in (ForecastStage.ASKED, ForecastStage.SKETCHED):
+            self.stage = ForecastStage.ASKED
             self.preview = None
-            self._is_current = False
 
     def release(self) -> None:
         """End `hold`."""
@@ -144,29 +162,33 @@ class JobForecast(QObject):
 
     def _send(self, question: PreviewQuestion) -> Future[Preview]:
         is_large = len(self._bridge.cluster.vms) >= SKETCH_FROM_VMS
-        self._is_sketch_sent = self.sketches and is_large and bool(question.requests) and not self._is_current
-        return self._bridge.session.preview(replace(question, is_sketch=self._is_sketch_sent))
+        has_lines = self.is_current and self.preview is not None and self.preview.migrating == question.migrating
+        # After a failure, the card keeps saying so until there is a whole answer.
+        awaits_lines = not has_lines and self.stage is not ForecastStage.FAILED
+        is_sketch = self.sketches and is_large and bool(question.requests) and awaits_lines
+        return self._bridge.session.preview(replace(question, is_sketch=is_sketch))
 
     def _on_outdated(self) -> None:
         # The same question has another answer after a change to the lab, even while its clock is paused.
         if self._question is not None and self._held_seconds is None:
-            self._is_current = False
+            self.stage = ForecastStage.ASKED
             self.changed.emit()
 
     def _on_answer(self, preview: Preview) -> None:
-        if not self._is_current:
+        if not self.is_current:
             self.replaced.emit()
+        if preview.is_sketch and self.stage is ForecastStage.JUDGED and self.preview is not None:
+            preview = preview.with_judgment_of(self.preview)  # Only the lines of another VM were missing.
         self.preview = preview
-        self.failure = ""
-        self._is_current = True
-        self._has_sketch = self._is_sketch_sent and preview.harm is None  # A refusal is a whole answer.
-        if self._has_sketch:
+        self.stage = ForecastStage.SKETCHED if preview.is_sketch else ForecastStage.JUDGED
+        if preview.is_sketch:
             self._query.ask(at_once=True)
         self.changed.emit()
 
     def _on_failure(self, why: str) -> None:
+        self.stage = ForecastStage.FAILED
         self.preview = None
-        self.failure = no_answer(why)
+        self._why_failed = no_answer(why)
         self.changed.emit()
 
     def _on_frame(self, _frame: object) -> None:

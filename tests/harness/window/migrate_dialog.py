@@ -12,6 +12,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_d
 from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.job_forecast import ForecastStage
 from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.lab.running.session import Session
@@ -50,7 +51,7 @@ def open_migrate_dialog(
     return dialog
 
 
-def has_both_forecasts(dialog: MigrateDialog) -> bool:
-    """Return whether the ranges and the graphs of the draft have arrived."""
+def is_judged(dialog: MigrateDialog) -> bool:
+    """Return whether the whole forecast of the draft has arrived, with the lines of the VM in view."""
     job = dialog.job
-    return job.forecast.is_current and job.ranges.of(job.draft.request_for(job.shown_vm)) is not None
+    return job.forecast.stage is ForecastStage.JUDGED and job.forecast.preview.migrating == job.shown_vm

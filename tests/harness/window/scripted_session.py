@@ -264,6 +264,17 @@ def forecast_of(task: Task, **changes: object) -> Forecast:
     return _judged(msgspec.structs.replace(made, **changes))
 
 
+def preview_of(forecast: Forecast) -> Preview:
+    """Return the preview of a single migration with these ranges. It has no lines."""
+    (task,) = forecast.tasks
+    result = msgspec.structs.replace(
+        task.result, blackout_seconds=forecast.blackout_seconds.middle, converged=forecast.converges
+    )
+    tasks = (msgspec.structs.replace(task, result=result),)
+    seconds = forecast.duration_seconds.middle
+    return Preview(0, (), np.zeros(0), {}, seconds, tasks, forecast=forecast, harm=forecast.harm, migrating=task.vm)
+
+
 def _judged(forecast: Forecast) -> Forecast:
     """Return the forecast with the harm that its figures have in a made-up lab."""
     if not forecast.tasks or forecast.tasks[0].result is None or forecast.blackout_seconds is None:

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
+from hvgui.cluster.values.names import plural
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, caveats_of_many_moves
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
 from hvgui.requests.checks.nodes.silent_nodes import silent_node_doubts
@@ -20,6 +23,7 @@ from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 
 WITHOUT_MEMORY = "without-memory"
 """The code of a warning that holds for every copy of a running VM, and so is only a note."""
+_PROCESSOR_UNKNOWN = "processor-unknown"
 
 
 def loses_stored_data(problem: Problem) -> bool:
@@ -64,7 +68,17 @@ def caveats_of_job(requests: Sequence[Request], problems: Sequence[Problem]) -> 
     if any(map(affects_whole_cluster, requests)):
         # The other warnings of a failure announce what its forecast tells.
         return caveats_of(filter(is_unknown, problems))
-    notes = [WITHOUT_MEMORY]
     if len(requests) > 1:
-        notes.append("will-wait")  # That the migrations of one job wait for each other is in its time.
-    return caveats_of(problems, notes)
+        # That the migrations of one job wait for each other is in its time.
+        problems = _with_one_doubt_on_processors([problem for problem in problems if problem.code != "will-wait"])
+    return caveats_of(problems, (WITHOUT_MEMORY,))
+
+
+def _with_one_doubt_on_processors(problems: list[Problem]) -> list[Problem]:
+    """A processor that wasn't read is a doubt for each VM. Their copies would crowd out all else."""
+    doubts = [problem for problem in problems if problem.code == _PROCESSOR_UNKNOWN]
+    if len(doubts) < 2:
+        return problems
+    first, *others = doubts
+    message = f"{first.message} This also applies to {len(others):,} more {plural(len(others), 'VM', 'VMs')}."
+    return [replace(first, message=message), *(problem for problem in problems if problem.code != _PROCESSOR_UNKNOWN)]

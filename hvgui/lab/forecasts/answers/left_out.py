@@ -11,12 +11,13 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.core.problems import Problem
-from hvgui.requests.core.request import Request
+from hvgui.requests.core.request import Request, vm_name
 
-RefusedPart = tuple[Request, Problem]
-"""A request that is left out, with its first refusal."""
+RefusedPart = tuple[Request | VmId, Problem]
+"""A request that is left out, or a VM for which none was found, with its first refusal."""
 
 
 def with_left_out(harm: Harm, cluster: Cluster, refused: Iterable[RefusedPart]) -> Harm:
@@ -29,7 +30,8 @@ def left_out_warnings(cluster: Cluster, refused: Iterable[RefusedPart], *, is_ov
     names_by_code: dict[str, list[str]] = {}
     first_by_code: dict[str, Problem] = {}
     for request, refusal in refused:
-        names_by_code.setdefault(refusal.code, []).append(request.object_name(cluster))
+        name = request.object_name(cluster) if isinstance(request, Request) else vm_name(cluster, request)
+        names_by_code.setdefault(refusal.code, []).append(name)
         first_by_code.setdefault(refusal.code, refusal)
     verbs = ("was", "were") if is_over else ("is", "are")
     warnings = []

@@ -55,7 +55,9 @@ class ForecastRun(msgspec.Struct, frozen=True):
     followed_seconds: float = 0.0
     """How much simulated time the run covered."""
     consequences: Assessment = Assessment()
-    """What has become worse. Like the following fields, it's only set for the first run."""
+    """What has become worse."""
+    further_ends: tuple[Task, ...] = ()
+    """How `task` has ended in the further runs."""
     aftermath: Aftermath | None = None
     brief: Brief | None = None
     """Only set for a failure."""
@@ -68,21 +70,20 @@ class ForecastRun(msgspec.Struct, frozen=True):
 def summarize_runs(
     cluster: Cluster,
     request: Request,
-    runs: Sequence[ForecastRun],
+    first: ForecastRun,
     seconds_of_work: float,
     snapshots: SnapshotForecast | None,
     *,
     growth_text: str = "",
 ) -> Forecast:
     """Return the forecast for the runs of one request. `growth_text` replaces the usual sentence, if it's given."""
-    first = runs[0]
-    tasks = [result.task for result in runs if result.task is not None]
     if first.course is not None:
         draft = with_time_range(_forecast_of_course(first, first.course), first.course.time_range)
-    elif not tasks:
+    elif first.task is None:
         draft = _forecast_without_task(first)
     else:
-        draft = _forecast_of_tasks(cluster, tasks, first)
+        draft = summarize_ends(cluster, (first.task, *first.further_ends))
+        draft = replace(draft, problems=first.problems, tasks=first.ended)
     draft = replace(draft, memory=first.memory, snapshots=snapshots, looked_ahead_seconds=first.followed_seconds)
     warnings = restart_warnings(cluster, first.ended)
     problems = tuple(dict.fromkeys((*warnings, *draft.problems)))
@@ -110,13 +111,16 @@ def summarize_runs(
     )
 
 
+def with_losses_of_runs(harm: Harm, ranges: Forecast) -> Harm:
+    """Return the harm of a trial with what clients lose in any run. `ranges` comes from `summarize_ends`."""
+    return harm.with_vms((*ranges.harm.vms, *harm.vms))
+
+
 def _find_harm(cluster: Cluster, draft: Forecast, first: ForecastRun, on_restarts: Sequence[Problem]) -> Harm:
     """Return the harm of a job's trial, or else that of a refusal or a failure. `on_restarts`: further warnings."""
     fails = draft.result in ("failed", "refused")
     if first.harm is not None:
-        harm = replace(first.harm, fails=fails or first.harm.fails)
-        # Further runs may have found a longer blackout than the first.
-        return harm.with_vms((*draft.harm.vms, *harm.vms))
+        return with_losses_of_runs(replace(first.harm, fails=fails or first.harm.fails), draft)
     # The other warnings of a failure announce what its forecast tells.
     unknowns = filter(is_unknown, first.problems if first.accepted else ())
     return replace(
@@ -154,13 +158,13 @@ def _forecast_of_course(first: ForecastRun, course: ClusterForecast) -> Forecast
     )
 
 
-def _forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], first: ForecastRun) -> Forecast:
-    """Return the forecast of a request with one task. `tasks`: how that task has ended in each run."""
+def summarize_ends(cluster: Cluster, tasks: Sequence[Task]) -> Forecast:
+    """Return the ranges of a request with one task. `tasks`: how that task has ended in each run."""
     task = tasks[0]
     results = [ended.result for ended in tasks if ended.result is not None]
     outcome = "succeeded" if task.state is TaskState.SUCCEEDED else "failed"
     duration = _widened(_span([_duration_seconds(ended) for ended in tasks]), MODEL_SHARE)
-    draft = Forecast(outcome, task.message, first.problems, duration_seconds=duration, tasks=first.ended)
+    draft = Forecast(outcome, task.message, duration_seconds=duration, tasks=(task,))
     time_range = None
     if outcome == "succeeded":
         time_range = time_range_of(cluster, (task,), duration.middle)

@@ -29,7 +29,7 @@ from hvgui.lab.forecasts.experiments.migration_experiment import (
     TrialResult,
     requests_to_set,
 )
-from hvgui.lab.forecasts.forecast import RUNS, other_seed
+from hvgui.lab.forecasts.further_runs import RUNS, other_seed
 from hvgui.lab.forecasts.preview import MAX_WORK_SECONDS, Preview, PreviewQuestion, preview
 from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.lab.forecasts.trial.harm_watch import UnwatchedRecorder

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 
 import msgspec
-import numpy as np
 import pytest
 from PySide6.QtCore import QEvent, Qt
 from PySide6.QtGui import QGuiApplication
@@ -23,17 +22,19 @@ from hvgui.cluster.records.vms import UnreadMemory
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes
+from hvgui.engine.new_world import new_world
 from hvgui.gui.features.migration.migrate.answer import figures_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison
 from hvgui.gui.features.migration.migrate.target_notes import steady_order
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.job_forecast import ForecastStage
 from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.widgets.following_band import add_band
 from hvgui.gui.widgets.step_list import StepState
-from hvgui.lab.forecasts.preview import Preview
-from hvgui.lab.messages.frames import Forecast, Frame, Pace, Receipt, Span
+from hvgui.lab.forecasts.preview import Preview, PreviewQuestion, preview
+from hvgui.lab.messages.frames import Frame, Pace, Receipt, Span
 from hvgui.requests.balancing.host_rating import Target, best_first
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
@@ -46,6 +47,7 @@ from tests.harness.window.scripted_session import (
     forecast_of,
     live_task,
     play,
+    preview_of,
     streaming_record,
 )
 from tests.harness.window.user_actions import label_text
@@ -76,15 +78,29 @@ class OpenDialogs:
 
     def wait_for_forecast_request(self, count: int = 1) -> None:
         """Wait until this many forecast requests are pending."""
-        self.qtbot.waitUntil(lambda: len(self.session.forecasts) >= count)
+        self.qtbot.waitUntil(lambda: len(self.open_previews()) >= count)
+
+    def open_previews(self) -> list[tuple[PreviewQuestion, Future[Preview]]]:
+        """Return the questions on drafts that still wait for an answer."""
+        return [
+            (question, future) for question, future in self.session.previews if question.requests and not future.done()
+        ]
 
     def forecast(self, **changes: object) -> LiveMigrate | QuickMigrate:
         """Answer the oldest forecast request."""
         self.wait_for_forecast_request()
-        request, future = self.session.forecasts.pop(0)
-        future.set_result(forecast_of(live_task(vm=request.vm, target=request.to), **changes))
+        question, future = self.open_previews()[0]
+        request = question.requests[0]
+        future.set_result(preview_of(forecast_of(live_task(vm=request.vm, target=request.to), **changes)))
         self.bridge.tick()
         return request
+
+    def judge(self) -> None:
+        """Answer the question on the draft with a real trial in the scripted cluster."""
+        self.wait_for_forecast_request()
+        question, future = self.open_previews()[0]
+        future.set_result(preview(new_world(self.bridge.cluster.record()), question))
+        self.bridge.tick()
 
     def accept(self, task: int = 0) -> LiveMigrate | QuickMigrate:
         """Let the lab accept the oldest request."""
@@ -162,17 +178,13 @@ def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDi
     figures = _figures(dialog)
     assert (figures["Passes"], figures["Connections"], figures["Video stall"]) == ("3", "none lost", "none")
     said = "Clients won't notice; VM00 moves to NODE2; 43 s in all, ≈ 100 ms blackout."
-    assert _spoken(dialog) == (said, "muted"), "N-1 capacity is still being checked"
+    assert _spoken(dialog) == (said, "good")
     assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Blackout"]
     assert (
         dialog.buttons.powershell.commands
         == "FailoverClusters\\Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
     )
     assert dialog.buttons.main.isEnabled()
-    context.qtbot.waitUntil(lambda: bool(context.session.previews))
-    context.session.previews[-1][1].set_result(Preview(0, (), np.zeros(0), {}, duration_seconds=43.0))
-    context.bridge.tick()
-    assert _spoken(dialog) == (said, "good")
 
 
 def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
@@ -184,36 +196,29 @@ def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
 def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
-    _, older = context.session.forecasts.pop(0)
+    ((_, older),) = context.open_previews()
     dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
     context.wait_for_forecast_request()
     assert _answer(dialog) == ("Calculating the forecast...", "muted")
-    request, newer = context.session.forecasts.pop(0)
-    assert request == QuickMigrate(vm=VmId(0), to=NodeId(1))
-    newer.set_result(forecast_of(live_task(), streams_stalled=1, stall_seconds=38.0, connections_lost=12))
     assert older.cancelled()
-    context.bridge.tick()
+    assert context.forecast(streams_stalled=1, stall_seconds=38.0) == QuickMigrate(vm=VmId(0), to=NodeId(1))
     assert _figures(dialog)["Video stall"] == "38 s"
 
 
-def test_forecast_is_not_requested_twice(context: OpenDialogs) -> None:
+def test_draft_has_one_forecast(context: OpenDialogs) -> None:
     dialog = context.open()
+    assert dialog.job.forecast.stage is ForecastStage.ASKED
     context.forecast()
-    dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
-    context.forecast(connections_lost=12)
-    dialog.page.form.kind.value = TaskKind.LIVE_MIGRATION
-    assert _figures(dialog)["Connections"] == "none lost"
-    assert not dialog.job.ranges.question.is_busy
+    assert dialog.job.forecast.stage is ForecastStage.JUDGED
+    assert (len(context.session.previews), context.session.forecasts) == (1, [])
 
 
-def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDialogs) -> None:
+def test_forecast_stays_on_the_card_while_it_is_renewed(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
-    context.change(*(one for one in context.bridge.cluster.vms.values() if one.id == VmId(0)))
+    dialog.job.forecast.renew()
     context.wait_for_forecast_request()
-    assert dialog.job.forecast_of(VmId(0)) is not None
-    context.change(*context.bridge.cluster.links.values())
-    assert dialog.job.forecast_of(VmId(0)) is None, "a forecast over other links is no use"
+    assert _answer(dialog) == ("Clients won't notice", "good")
 
 
 def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: OpenDialogs) -> None:
@@ -237,11 +242,12 @@ def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDial
     assert dialog.buttons.main.isEnabled()
 
 
-def test_100_mbit_link_gives_a_warning_up_front(context: OpenDialogs) -> None:
+def test_100_mbit_link_gives_a_warning(context: OpenDialogs) -> None:
     dialog = context.open()
     slow = [Link(NodeId(n), MIGRATION, bytes_per_second=12.5e6) for n in range(3)]
     context.change(*slow)
     dialog.page.recheck()
+    context.judge()
     assert _times_shown(dialog, "Migration connects NODE1 and NODE2 at 100 Mbit/s") == 1
     assert "100 Mbit/s" in _network(dialog)
     assert dialog.buttons.main.isEnabled()
@@ -448,10 +454,10 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
 def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
-    future: Future[Forecast] = context.session.forecasts.pop(0)[1]
+    future = context.open_previews()[0][1]
     future.set_exception(RuntimeError("the worker died"))
     context.bridge.tick()
-    assert _answer(dialog)[0] == "No forecast available: the worker died."
+    assert _answer(dialog)[0] == "No answer: the worker died."
     assert dialog.buttons.main.isEnabled()
 
 
@@ -459,7 +465,7 @@ def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs
 def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
-    context.session.forecasts.pop(0)[1].cancel()
+    context.open_previews()[0][1].cancel()
     context.bridge.tick()
     context.forecast()
     assert _figures(dialog)["Passes"] == "3"
@@ -479,8 +485,7 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     dialog = context.open(vms=3)
     assert dialog.page.list is not None
     assert dialog.page.form.choices.queue
-    context.forecast()
-    assert _answer(dialog) == ("Calculating the forecast for 3 VMs...", "muted"), "one VM's forecast says too little"
+    assert _answer(dialog) == ("Calculating the forecast for 3 VMs...", "muted")
     dialog.job.send()
     assert [request.vm for request, _ in context.session.asked] == [0, 1, 2]
     assert all(request.queue for request, _ in context.session.asked)
@@ -504,7 +509,8 @@ def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterR
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
     context = dialogs_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
     dialog = context.open(vms=2)
-    assert dialog.buttons.main.text() == "&Migrate 1 of 2 anyway"
+    context.judge()
+    assert (dialog.buttons.main.text(), _answer(dialog)[1]) == ("&Migrate 1 of 2", "warning")
     assert _times_shown(dialog, "No node can host VM01") == 1, "although another VM is selected"
     dialog.job.send()
     assert [request.vm for request, _ in context.session.asked] == [0]
@@ -523,9 +529,6 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
 def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     context.forecast()
-    qtbot.waitUntil(lambda: bool(context.session.previews))
-    context.session.previews[-1][1].set_result(Preview(0, (), np.zeros(0), {}, duration_seconds=43.0))
-    context.bridge.tick()
     press(qtbot, dialog, Qt.Key.Key_Return)
     assert len(context.session.asked) == 1
     press(qtbot, dialog, Qt.Key.Key_Escape)
@@ -576,15 +579,14 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     assert "of 5 stars" in page.form.targets.topLevelItem(0).data(0, Qt.ItemDataRole.AccessibleTextRole)
 
 
-def test_a_warning_doesnt_wait_for_the_forecast(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_warning_of_a_check_comes_with_the_judgment(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
         LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network.", subject="VM00"),)
     )
     dialog = context.open()
+    assert _answer(dialog) == ("Calculating the forecast...", "muted")
+    context.judge()
     assert _answer(dialog) == ("It takes another network.", "warning")
-    assert dialog.answer.outcome.text() == "Calculating the forecast..."
-    context.forecast()
-    assert _answer(dialog)[1] == "warning"
 
 
 def test_proposed_node_stays_first_until_another_has_more_stars() -> None:
@@ -616,9 +618,9 @@ def test_result_keeps_the_caveat_on_memory_that_was_not_read(
     vm = msgspec.structs.replace(small_vm(), unread_memory=UnreadMemory.INVENTORY)
     context = dialogs_of(msgspec.structs.replace(small_record((vm,)), gaps=FactGaps(is_recorded=True)))
     dialog = context.open()
-    context.forecast()
+    context.judge()
     caveat = "the inventory doesn't specify the memory of VM00"
-    assert caveat in _answer(dialog)[0]
+    assert (caveat in dialog.brief().text, _answer(dialog)[1]) == (True, "muted")
     dialog.job.send()
     context.accept()
     play(context.bridge, context.session, [list(Script(live_task(), vm).frames())[-1]])

@@ -34,7 +34,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.simulation.answers import what_if_row
 from tests.harness.answers.every_place import disagreements
 from tests.harness.inventories.harbor_mornings import MORNINGS, inventory_file
-from tests.harness.window.migrate_dialog import bare_context, has_both_forecasts, open_migrate_dialog
+from tests.harness.window.migrate_dialog import bare_context, is_judged, open_migrate_dialog
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
@@ -83,7 +83,7 @@ def assert_alike(places: dict[str, Said]) -> None:
 def _move_in_every_place(qtbot, app, lab: Lab, vm_name: str) -> dict[str, Said]:
     vm, target = lab.vms[vm_name].id, lab.nodes["HV3"].id
     dialog = open_migrate_dialog(app.window, app.bridge, (vm,), TaskKind.LIVE_MIGRATION, target)
-    qtbot.waitUntil(lambda: has_both_forecasts(dialog))
+    qtbot.waitUntil(lambda: is_judged(dialog))
     places = {"Migrate": said_by(dialog.brief())}
     dialog.close()
 

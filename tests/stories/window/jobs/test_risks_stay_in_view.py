@@ -28,7 +28,7 @@ from hvgui.requests.balancing.host_rating import MIN_STARS
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.answers.rated_hosts import rate_targets
 from tests.harness.inventories.harbor_mornings import inventory_file
-from tests.harness.window.migrate_dialog import has_both_forecasts, open_migrate_dialog
+from tests.harness.window.migrate_dialog import is_judged, open_migrate_dialog
 from tests.harness.window.user_actions import label_text, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
@@ -56,7 +56,7 @@ def test_result_of_a_migration_keeps_the_risk_of_its_forecast(qtbot, furnished, 
     app = furnished(lab.world.cluster.record())
     vms = (lab.vms["SQL1"].id,)
     dialog = open_migrate_dialog(app.window, app.bridge, vms, TaskKind.LIVE_MIGRATION, lab.nodes["HV3"].id)
-    qtbot.waitUntil(lambda: has_both_forecasts(dialog))
+    qtbot.waitUntil(lambda: is_judged(dialog))
     forecast = dialog.brief()
     result = _result_of(qtbot, app, dialog)
     _assert_tells(result, _RISKS[morning])
@@ -141,7 +141,7 @@ def test_click_on_the_last_line_of_a_warning_marks_its_target(qtbot, furnished, 
     lab = _with_free_space(GIB // 10, tmp_path)
     app = furnished(lab.world.cluster.record())
     dialog = open_migrate_dialog(app.window, app.bridge, (lab.vms["DC1"].id,), TaskKind.LIVE_MIGRATION, None)
-    qtbot.waitUntil(lambda: has_both_forecasts(dialog))
+    qtbot.waitUntil(lambda: is_judged(dialog))
     targets = dialog.findChild(TargetList)
     item = targets.topLevelItem([row.name for row in targets.rows].index("HV3"))
     place = targets.visualItemRect(item).bottomLeft() + QPoint(60, -2)

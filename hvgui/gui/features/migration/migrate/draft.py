@@ -23,9 +23,10 @@ from hvgui.gui.model.migration import MigrationChoices, PlannedMigration, cpu_sh
 from hvgui.gui.model.migration_bookings import Migration
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.answers.left_out import RefusedPart
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
@@ -71,6 +72,12 @@ class MigrateDraft(Draft):
         """The plans that have problems, the refused ones first."""
         troubled = [plan for plan in self.plans.values() if plan.problems]
         return sorted(troubled, key=lambda plan: not plan.is_blocked)
+
+    @cached_property
+    def partial_refusals(self) -> list[RefusedPart]:
+        """A VM that no node can host has no request, and so no check."""
+        staying = (plan for plan in self.troubled_plans if plan.is_blocked and not plan.is_there)
+        return [(plan.request or plan.vm, refusal) for plan in staying for refusal in blockers(plan.problems)[:1]]
 
     def is_blocked(self, vm: VmId) -> bool:
         """Return whether a VM was checked and can't migrate."""
@@ -140,6 +147,8 @@ class MigrationPlanner(QObject):
         if request not in self._refused:
             self._refused[request] = problems
             self._planning.stop()
+            # The refusal of the whole draft isn't its answer.
+            self._publish(dataclasses.replace(self.draft, is_checking=True))
             self.refresh(choices)
 
     def forget_refusals(self) -> None:

@@ -12,8 +12,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import PassRule
 from hvgui.cluster.results.brief import Brief, Figure, Remark, as_sentence, brief_of, extended
-from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.harm_answer import clients_brief, few_names
+from hvgui.cluster.results.harm import NOT_FORECAST, WILL_FAIL, Harm
+from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, clients_brief, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import (
     REAL_BLACKOUT_SECONDS,
@@ -141,10 +141,10 @@ def brief_before(
     `limit`: the sentence on what makes it take as long as it does.
     """
     if forecast.result in ("failed", "refused"):
-        return Brief(will_fail(forecast.message), Rating.BAD)
+        return Brief(will_fail(forecast.message), Rating.BAD, code=WILL_FAIL)
     if forecast.result == "unfinished":
         sentence = tr("The migration won't finish within the forecast period: {why}", why=forecast.message)
-        return Brief(sentence, Rating.UNKNOWN)
+        return Brief(sentence, Rating.UNKNOWN, code=NOT_FORECAST)
     blackout_seconds = middle_of(forecast.blackout_seconds)
     in_all_seconds = middle_of(forecast.duration_seconds)
     time = whole_time(in_all_seconds, forecast.time_range)
@@ -166,7 +166,7 @@ def brief_before(
     label = with_boot_mark("blackout", kind is TaskKind.MOVE)
     return replace(
         answer,
-        remarks=tuple(Remark(Rating.WARNING, loss, "clients-lose") for loss in losses),
+        remarks=tuple(Remark(Rating.WARNING, loss, CLIENTS_NOTICE) for loss in losses),
         outcome=tr("{vm} moves to {node}. {limit}", vm=vm, node=node, limit=limit).rstrip(),
         figures=(time, blackout_figure(blackout, label, is_noticed=bool(harm.vms))),
     )
@@ -293,7 +293,7 @@ def several_before(
 ) -> Brief:
     """Summarize the forecast for several VMs. Its caller adds the caveats of the `harm`."""
     tally = _Tally(tasks, str)
-    failures = [Remark(rating_of(task), will_fail(task.message), "will-fail") for task in tally.stayed]
+    failures = [Remark(rating_of(task), will_fail(task.message), WILL_FAIL) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
     outcome = tr("{moved} of {count} VMs will move.", moved=headcount.moving, count=headcount.selected)

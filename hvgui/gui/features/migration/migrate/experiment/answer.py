@@ -23,7 +23,6 @@ from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds, in_seconds
-from hvgui.gui.features.migration.migrate.answer import list_silent_nodes
 from hvgui.gui.features.migration.migrate.client_view import ClientState
 from hvgui.gui.features.migration.migrate.experiment.track_sentences import name_limit
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
@@ -37,7 +36,9 @@ from hvgui.gui.model.labels.figures import has_assumed_link
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.lab.forecasts.experiments.migration_experiment import ExperimentForecast, MigrationConditions, Notice
+from hvgui.requests.checks.nodes.silent_nodes import silent_node_doubts
 from hvgui.requests.core.request import vm_name
 
 _ABOUT_REAL_SPEED = ("slow-network", "faster-network")
@@ -80,7 +81,8 @@ def answer_experiment(job: MigrateJob, forecast: ExperimentForecast, real: Exper
         reason = f"{reason} {assumption}"
     brief = replace(headline, outcome=reason, figures=figures)
     warnings = _keep_warnings(job, forecast.trial.conditions, real.trial.conditions)
-    remarks = (*warnings, *list_silent_nodes(job), *_remarks_on_others(forecast, task))
+    doubts = caveats_of(silent_node_doubts(cluster, job.draft.requests))
+    remarks = (*warnings, *doubts, *_remarks_on_others(forecast, task))
     brief = at_most_amber(extended(brief, remarks, (_explain_duration(cluster, forecast, task, task.result),)))
     return with_unknowns(brief, job.draft.unknowns)
 
