@@ -274,7 +274,7 @@ def _frames_of_job(app: Opened, command: str, refs: tuple[Ref, ...], frames: int
         kind = dialog.form["disk kind"]
         kind.value = type(kind.value).FIXED  # A dynamic disk is there at once.
         _awaited(app, lambda: _has_forecast(dialog))
-    _awaited(app, dialog.buttons.main.isEnabled)
+    _awaited(app, lambda: not dialog.job.why_not_send())
     app.bridge.session.set_speed(1.0)
     dialog.job.send()
     _awaited(app, lambda: dialog.job.phase.name == "RUNNING")

@@ -6,18 +6,21 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 from itertools import pairwise
+from weakref import WeakKeyDictionary
 
 import pytest
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
-from hvgui.cluster.results.brief import Brief, Figure, Remark
+from hvgui.cluster.results.brief import PENDING, Brief, Figure, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.jobs.answers.draft_answer import find_trial
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.live_query import user_changes
 from hvgui.lab.forecasts.judge import own_warnings
 
 JOBS = ("MigrateJob", "AddDiskJob", "ImportJob", "MemoryJob", "MoveStorageJob", "NewVmJob")
@@ -153,10 +156,52 @@ def list_own_ratings(dialog: JobDialog) -> Iterator[str]:
         yield f"the window rates a draft by a rule of its own: {warning.key} {warning.text}"
 
 
+def list_early_answers(dialog: JobDialog, brief: Brief) -> Iterator[str]:
+    """Yield what a card says before its draft is judged. Only a real cluster's own cautions needn't wait."""
+    job = dialog.job
+    is_caution = not job.backend.is_simulated and brief.rating.is_trouble
+    is_early = job.draft.is_checking or (job.draft.can_be_sent and job.forecast.is_coming)
+    if is_early and not is_caution and (brief.rating, brief.code) != (Rating.UNKNOWN, PENDING):
+        yield "the card has an answer before the judgment"
+
+
+class Headlines:
+    """The headlines that one dialog has shown for its present requests, since the user last changed the lab."""
+
+    def __init__(self) -> None:
+        self._basis: object = None
+        self._shown: list[str] = []
+
+    def follow_job(self, job: Job) -> None:
+        """Begin anew if the question is another one. That can be over before the card is drawn."""
+        basis = (job.draft.requests, job.draft.is_checking, user_changes(job.bridge), job.bridge.revision)
+        if basis != self._basis:
+            self._basis = basis
+            self._shown = []
+
+    def list_returns(self, job: Job, brief: Brief) -> Iterator[str]:
+        """Note a card, and yield a law if its headline has come, gone and come back."""
+        self.follow_job(job)
+        headline = brief.lead.text
+        if headline in self._shown[-1:]:
+            return
+        if headline in self._shown:
+            yield f"a headline has come, gone and come back: {self._shown}"
+        self._shown.append(headline)
+
+
 def watch_cards(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """The body of the fixture that fails a story if one of its cards has broken a law."""
     faults: dict[str, str] = {}
+    headlines: WeakKeyDictionary[JobDialog, Headlines] = WeakKeyDictionary()
     show_answer = JobDialog._show_answer
+
+    follow_job = JobDialog._on_change
+
+    def follow_and_note(dialog: JobDialog) -> None:
+        if dialog in headlines:
+            headlines[dialog].follow_job(dialog.job)
+        follow_job(dialog)
 
     def show_and_check(dialog: JobDialog) -> None:
         earlier = dialog.answer.brief
@@ -165,11 +210,18 @@ def watch_cards(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
         if brief is earlier:
             return
         laws = list(list_own_ratings(dialog))
+        job = dialog.job
+        if job.is_judged and job.phase is JobPhase.DRAFTING and job.status() is None:
+            laws += list_early_answers(dialog, brief)
+            laws += headlines.setdefault(dialog, Headlines()).list_returns(job, brief)
+        else:
+            headlines.pop(dialog, None)
         if type(dialog.job).__name__ in JOBS:
             laws += broken_laws(dialog, brief)
         for law in laws:
             faults.setdefault(law, f"{dialog.windowTitle()}: {brief.text} {brief.figures_text} {brief.afterward_text}")
 
     monkeypatch.setattr(JobDialog, "_show_answer", show_and_check)
+    monkeypatch.setattr(JobDialog, "_on_change", follow_and_note)
     yield
     assert not faults, faults

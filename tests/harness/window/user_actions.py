@@ -107,8 +107,21 @@ def main_button(page: QWidget) -> QPushButton:
 def wait_for_color(dialog: QWidget) -> None:
     """Wait until a job's dialog has its whole answer. An earlier press would only start a job that turns green."""
     finish_deferred_work()
-    if isinstance(dialog, JobDialog) and dialog.job.phase is JobPhase.DRAFTING and dialog.job.forecast.is_coming:
-        LockstepBot(None).waitUntil(lambda: not dialog.job.forecast.is_coming)
+    if isinstance(dialog, JobDialog) and _awaits_answer(dialog):
+        LockstepBot(None).waitUntil(lambda: not _awaits_answer(dialog))
+
+
+def _awaits_answer(dialog: JobDialog) -> bool:
+    job = dialog.job
+    return job.phase is JobPhase.DRAFTING and (job.draft.is_checking or job.forecast.is_coming)
+
+
+def is_accepted(dialog: Any) -> bool:
+    """Return whether a dialog's checks allow its main button. That of a job is also enabled while they run."""
+    is_checking = (
+        isinstance(dialog, JobDialog) and dialog.job.phase is JobPhase.DRAFTING and dialog.job.draft.is_checking
+    )
+    return dialog.buttons.main.isEnabled() and not is_checking
 
 
 def press_main(dialog: Any) -> None:
@@ -132,7 +145,7 @@ def press(qtbot: QtBot, holder: QWidget, name: str = "apply") -> None:
 def send_job(qtbot: QtBot, app: Application) -> None:
     """Press the main button of the job that is open, and leave it to the background."""
     dialog = visible_widget(app, JobDialog)
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     dialog.close()
 

@@ -21,6 +21,7 @@ from tests.harness.clusters.small_cluster import small_record
 from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.user_actions import (
     cluster_of,
+    is_accepted,
     main_button,
     open_settings,
     press,
@@ -97,7 +98,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     assert not dialog.buttons.main.isEnabled()
     assert "ignore affinity rules for this move" in str(dialog.job.draft.plans[dialog.job.shown_vm].problems[0])
     dialog.page.form["ignore rules"].value = True
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     request = dialog.job.draft.plans[dialog.job.shown_vm].request
     assert isinstance(request, LiveMigrate)
     assert (request.to, request.ignore_affinity_rules) == (target, True)

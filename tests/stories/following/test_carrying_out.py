@@ -48,6 +48,7 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.strictness.surroundings import OWN_FIXED_FAMILY
 from tests.harness.window.fonts import fixed_font
 from tests.harness.window.user_actions import (
+    is_accepted,
     main_button,
     press_main,
     select_object,
@@ -108,7 +109,7 @@ class Administrator:
         return dialog
 
     def press_real(self, dialog):
-        self.qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
+        self.qtbot.waitUntil(lambda: dialog.buttons.real_step.isEnabled() and not dialog.job.draft.is_checking)
         dialog.buttons.real_step.click()
 
     def confirmation(self):
@@ -296,7 +297,9 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     dialog.buttons.again.click()
     dialog.redraw()
     assert not dialog.banner.words.text().startswith("Done") and dialog.form.volumes.isVisible()
-    admin.qtbot.waitUntil(dialog.buttons.real_step.isEnabled)  # with the next free name
+    admin.qtbot.waitUntil(
+        lambda: dialog.buttons.real_step.isEnabled() and not dialog.job.draft.is_checking
+    )  # with the next free name
     dialog.close()
 
     for ref, command, kind, is_as_wanted in (
@@ -344,7 +347,7 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
         admin = Administrator(qtbot, follow, record, mocks if is_practice else None, is_practice=is_practice)
         admin.allow()
         dialog = admin.open_dialog(node_ref(admin.followed.node("HV01")), "file.import-vm")
-        qtbot.waitUntil(dialog.buttons.main.isEnabled)
+        qtbot.waitUntil(lambda dialog=dialog: is_accepted(dialog))
         assert dialog.form.source.is_example is is_practice
         assert dialog.buttons.real_step.isEnabled(), dialog.buttons.reason.text()
     count = len(admin.followed.cluster.vms)
@@ -359,7 +362,7 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
     assert (sid_row.old_text, sid_row.new_text) == ("Not read", "The same")
     assert not dialog.guest_screen.isVisible()
     dialog.buttons.again.click()
-    qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
+    qtbot.waitUntil(lambda: dialog.buttons.real_step.isEnabled() and not dialog.job.draft.is_checking)
     assert dialog.form.name.value != name and dialog.form.isVisible()
 
 

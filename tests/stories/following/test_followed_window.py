@@ -49,7 +49,14 @@ from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.window.drawn_text import drawn_text, hints
 from tests.harness.window.newcomer import Newcomer
-from tests.harness.window.user_actions import main_button, press, run_command, select_object, visible_widget
+from tests.harness.window.user_actions import (
+    is_accepted,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 Follow = Callable[..., FollowedWindow]
 _CLUSTER = Ref(Kind.CLUSTER)
@@ -279,7 +286,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         dialogs = _open_dialogs()
         if command.as_offered(context).is_real_step:
             followed.read(1)
-            qtbot.waitUntil(dialogs[0].buttons.main.isEnabled)
+            qtbot.waitUntil(lambda first=dialogs[0]: is_accepted(first))
         has_moved = followed.panes.details.shown_tab is not followed.panes.details.overview
         assert dialogs or has_moved or browsed or window.notice.text or followed.bridge.is_in_past, command.id
         for dialog in dialogs:

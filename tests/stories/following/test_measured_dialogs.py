@@ -33,7 +33,7 @@ from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.live_dialogs import chart_of
-from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
+from tests.harness.window.user_actions import is_accepted, press, run_command, select_object, visible_widget
 
 Follow = Callable[..., FollowedWindow]
 _ONLY_SIMULATED = re.compile(r"\bnan\b|S-1-5|clients|connections?\b|video|balloon|simulate|the clock", re.IGNORECASE)
@@ -202,7 +202,7 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
         dialog = _open(followed, "RDS01", command)
         if command == "vm.memory":
             dialog.form.minimum.value = 8 * GIB
-        qtbot.waitUntil(lambda dialog=dialog: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
+        qtbot.waitUntil(lambda dialog=dialog: dialog.job.forecast.is_current and is_accepted(dialog))
         assert "Nothing is sent to PRACTICE." in _text(dialog)
         press(qtbot, dialog, "copy command")
         assert cmdlet in QGuiApplication.clipboard().text()

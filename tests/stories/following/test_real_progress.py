@@ -109,7 +109,7 @@ def test_forms_offer_no_lun_no_drive_of_another_node_and_one_vm_of_an_export(qtb
     form.place.value = next(option.place for option in form.volumes.options if option.place.is_local)
     form.plan_now()
     assert (form.plan.copies[0].vm.owner, form.node.control.isEnabled()) == (vm.owner, False)
-    qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
+    qtbot.waitUntil(lambda: dialog.buttons.real_step.isEnabled() and not dialog.job.draft.is_checking)
 
     exports = tmp_path / "exports"
     exports.mkdir()

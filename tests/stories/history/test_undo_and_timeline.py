@@ -46,6 +46,7 @@ from tests.harness.clusters.small_cluster import small_record
 from tests.harness.strictness.expectations import Expectation
 from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
 from tests.harness.window.user_actions import (
+    is_accepted,
     main_button,
     press_main,
     reveal,
@@ -403,7 +404,7 @@ def test_migrate_dialog_is_disabled_while_the_past_is_shown(story: Story) -> Non
     story.look_at(NANOSECONDS)
     assert not dialog.buttons.main.isEnabled()
     story.past.return_to_present()
-    story.until(dialog.buttons.main.isEnabled)
+    story.until(lambda: is_accepted(dialog))
     dialog.close()
 
 

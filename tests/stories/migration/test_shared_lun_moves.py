@@ -21,6 +21,7 @@ from hvgui.gui.shell.application import Application
 from tests.harness.engine.storage_labs import OWN, busy_guest, storage_record
 from tests.harness.window.migrate_dialog import open_migrate_dialog
 from tests.harness.window.user_actions import (
+    is_accepted,
     main_button,
     press,
     press_main,
@@ -53,7 +54,7 @@ def test_vms_that_share_a_lun_are_named_and_move_along(qtbot: QtBot, furnished: 
     dialog = _migrate(made, TaskKind.QUICK_MIGRATION)
     said = dialog.answer.text
     assert "VM01 uses the same LUN and will also be moved. VM01 will be saved and restored" in said
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     bridge = _bridge(made)
     bridge.session.set_speed(600.0)

@@ -31,6 +31,7 @@ from tests.harness.request_cases.disk_cases import Grove
 from tests.harness.window.live_dialogs import assert_in_view, chart_of, right_click
 from tests.harness.window.user_actions import (
     cluster_of,
+    is_accepted,
     label_text,
     press,
     press_main,
@@ -148,7 +149,7 @@ def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot
     assert cluster_of(on_ntfs).sans[0].odx is False
     assert not dialog.guess.odx_question.isVisible()
     assert "It may slow down other VMs." in dialog.brief().text
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     on_ntfs.bridge.session.play()
     qtbot.waitUntil(lambda: dialog.job.readings.latest_route is not None)

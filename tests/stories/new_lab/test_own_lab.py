@@ -12,7 +12,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.window.full_volume import fills_volume, moves_vms_off
 from tests.harness.window.newcomer import Newcomer
-from tests.harness.window.user_actions import run_command, select_object
+from tests.harness.window.user_actions import is_accepted, run_command, select_object
 
 OWN_VM = "VM01"
 
@@ -36,7 +36,7 @@ def _opens_job(user: Newcomer, command: str) -> JobDialog[Any]:
 
 def _completes(user: Newcomer, dialog: JobDialog[Any]) -> None:
     """Neither the forecast nor the result has anything to warn about."""
-    user.until(lambda: dialog.buttons.main.isEnabled() and dialog.banner.property("tone") != "muted")
+    user.until(lambda: is_accepted(dialog) and dialog.banner.property("tone") != "muted")
     assert dialog.banner.property("tone") == "good", dialog.brief().text
     user.clicks("apply", dialog)
     user.until(lambda: dialog.job.phase is JobPhase.RUNNING or dialog.job.phase.is_over)

@@ -22,6 +22,7 @@ from tests.harness.inventories.less_knowledge import OMISSIONS
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.user_actions import (
     cluster_of,
+    is_accepted,
     label_text,
     main_button,
     open_settings,
@@ -50,7 +51,7 @@ def _unread_vm(app):
 
 
 def _run_to_the_end(qtbot, app, dialog):
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     qtbot.waitUntil(lambda: dialog.job.phase not in (JobPhase.DRAFTING, JobPhase.SENT))
     app.bridge.session.play()

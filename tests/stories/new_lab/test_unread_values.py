@@ -32,6 +32,7 @@ from tests.harness.inventories.read_in_full import imported
 from tests.harness.inventories.two_worlds import unread_node
 from tests.harness.window.user_actions import (
     answer_text,
+    is_accepted,
     label_text,
     open_settings,
     run_command,
@@ -181,7 +182,7 @@ def test_dynamic_memory_sends_an_assumed_buffer_that_is_entered(qtbot, furnished
     dialog = visible_widget(app, JobDialog)
     for percent in (25, 20):
         dialog.form.buffer.value = percent
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     (request,) = dialog.job.draft.wanted
     assert request.statements(app.window.context.cluster).endswith("Set-VMMemory -Buffer 20")
 

@@ -15,6 +15,7 @@ from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from tests.harness.inventories.one_host import host_record
 from tests.harness.window.user_actions import (
     cluster_of,
+    is_accepted,
     press_main,
     run_command,
     select_object,
@@ -48,7 +49,7 @@ def test_volume_of_a_real_guest_is_not_shown_as_extended(qtbot, furnished):
     _select_running_vm(app)
     run_command(app, "vm.expand-disk")
     dialog = visible_widget(app, ExpandDiskDialog)
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     qtbot.waitUntil(lambda: dialog.job.phase not in (JobPhase.DRAFTING, JobPhase.SENT))
     app.bridge.skip_to(app.bridge.time_ns + 60 * 10**9)

@@ -37,6 +37,7 @@ from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_recor
 from tests.harness.engine.pool_labs import pool_record
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.user_actions import (
+    is_accepted,
     label_text,
     press,
     reveal,
@@ -294,7 +295,7 @@ def test_answer_says_whether_a_node_can_then_fail(qtbot: QtBot, furnished: Furni
     qtbot.waitUntil(lambda: "Even with NODE3, the cluster can't sustain a node failure: if" in dialog.brief().outcome)
     memory.value = usual_bytes
     qtbot.waitUntil(lambda: "With NODE3, any one node can fail" in dialog.brief().text)
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     dialog.redraw()
     assert [card.state for card in dialog.picture.cards.placed.picture.cards] == ["", "", "Joins"]
 
@@ -326,7 +327,7 @@ def test_no_node_is_added_in_the_past_and_the_dialog_closes_with_its_lab(qtbot: 
     qtbot.waitUntil(lambda: dialog.buttons.reason.text() == app.window.context.past_reason != "")
     assert not dialog.buttons.main.isEnabled()
     bridge.session.return_to_present()
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     with qtbot.waitSignal(dialog.finished):
         app._close_session()
 

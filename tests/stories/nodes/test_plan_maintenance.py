@@ -42,6 +42,7 @@ from hvgui.requests.vms.settings import SetNotes
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.user_actions import (
     cluster_of,
+    is_accepted,
     label_text,
     press,
     run_command,
@@ -179,7 +180,7 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
         press(qtbot, window, "apply")
         assert window.answer.brief.outcome.startswith("Running the lab to Sat 22:00") and not window.form.isVisible()
         press(qtbot, window, "cancel job")
-        qtbot.waitUntil(window.buttons.main.isEnabled)
+        qtbot.waitUntil(lambda: is_accepted(window))
     assert window.answer.text == "The rehearsal was canceled before the window started."
     press(qtbot, window, "apply")
     forecast = _forecast(qtbot, window)

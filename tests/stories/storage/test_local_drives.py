@@ -20,6 +20,7 @@ from tests.harness.window.live_dialogs import chart_of
 from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
+    is_accepted,
     main_button,
     press,
     run_command,
@@ -113,7 +114,7 @@ def test_each_drive_is_a_place_of_its_own(qtbot, furnished, tmp_path, command):
     assert field.value == ""
     if command == "vm.move-storage":  # Its files only get their paths at the end.
         qtbot.waitUntil(lambda: [move.folder for move in dialog.job.moves] == ["D:\\"])
-        qtbot.waitUntil(dialog.buttons.main.isEnabled)
+        qtbot.waitUntil(lambda: is_accepted(dialog))
         dialog.form["storage node"].value = NodeId(1)
         qtbot.waitUntil(lambda: field.control.placeholderText() == "Not known. Enter a folder.")
         assert chooser.chosen_option.name == "Local disk of N2"

@@ -41,7 +41,7 @@ from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off, reads_status
 from tests.harness.window.newcomer import Newcomer
-from tests.harness.window.user_actions import run_command, select_object
+from tests.harness.window.user_actions import is_accepted, run_command, select_object
 
 
 @pytest.fixture
@@ -318,7 +318,7 @@ def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, 
     dialog.form["disk kind"].value = DiskKind.FIXED
     user.reads(lambda: dialog.answer.brief.sentence, f"Volume2 would be {round(gigabytes / 10.24)} % full")
     assert dialog.answer.brief.rating is rating
-    user.until(dialog.buttons.main.isEnabled)
+    user.until(lambda: is_accepted(dialog))
 
 
 def test_tree_repaints_a_volume_whose_disks_grow(user_of):

@@ -35,6 +35,7 @@ from tests.harness.inventories.broken_chains import inventory_with
 from tests.harness.inventories.collected_inventories import cluster_of
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.user_actions import (
+    is_accepted,
     main_button,
     press,
     press_main,
@@ -409,7 +410,7 @@ def test_the_planned_steps_are_ticked_off(qtbot: QtBot, furnished: Furnish) -> N
     qtbot.mouseClick(_tab(app).buttons["take"], Qt.MouseButton.LeftButton)
     dialog = visible_page(app, "name snapshot").window()
     job = dialog.job
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     titles = [step.title for step in job.steps()]
     press_main(dialog)
     qtbot.waitUntil(lambda: bool(job.running_tasks()))

@@ -51,7 +51,15 @@ from tests.harness.request_cases.import_labs import EXPORT_FOLDER, NEW_ID, put_e
 from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
 from tests.harness.window.live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, pause, right_click
 from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
-from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
+from tests.harness.window.user_actions import (
+    cluster_of,
+    is_accepted,
+    label_text,
+    press,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 IMPORT = "Import with new ID..."
@@ -131,7 +139,7 @@ def _pick(qtbot: QtBot, dialog: ImportDialog, text: str) -> list[str]:
 
 
 def _go(qtbot: QtBot, dialog: ImportDialog, speed: float = 600.0) -> None:
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     dialog.bridge.session.set_speed(speed)
     press(qtbot, dialog)
 
@@ -444,7 +452,7 @@ def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> N
     assert _pick(qtbot, dialog, "VM02 (template)")[2:] == ["VM01 (template)", "VM02 (template)", "VM00"]
     assert dialog.form.source.original == 2
     dialog.form.name.value = "DESK##"
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     dialog.bridge.session.set_speed(600.0)
     qtbot.keyClick(dialog.form.name.control, Qt.Key.Key_Return)
     _until_complete(qtbot, dialog)

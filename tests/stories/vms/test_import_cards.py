@@ -27,7 +27,7 @@ from tests.harness.clusters.small_cluster import CLIENTS, small_record, small_vm
 from tests.harness.request_cases.import_labs import NEW_ID
 from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.live_dialogs import pause
-from tests.harness.window.user_actions import run_command, select_object, visible_widget, wait_for_color
+from tests.harness.window.user_actions import is_accepted, run_command, select_object, visible_widget, wait_for_color
 
 _OFF = small_vm(state=VmState.OFF)
 ORIGINAL = replace(
@@ -63,7 +63,7 @@ class Importer:
         return drawn_text(self.dialog.guest_screen)
 
     def sends(self):
-        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.forecast.is_current)
+        self.qtbot.waitUntil(lambda: is_accepted(self.dialog) and self.dialog.job.forecast.is_current)
         wait_for_color(self.dialog)
         self.dialog.accept()
         self.qtbot.waitUntil(lambda: self.dialog.job.copied_share > 0)

@@ -28,6 +28,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.clusters.small_cluster import small_vm
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.window.user_actions import (
+    is_accepted,
     label_text,
     main_button,
     open_settings,
@@ -57,7 +58,7 @@ def test_settings_lead_to_the_only_form_for_memory(qtbot: QtBot, furnished: Furn
     press(qtbot, page, "vm.memory")
     dialog = visible_widget(app, DynamicMemoryDialog)
     dialog.form.buffer.value, dialog.form.weight.value = 50, 1234
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     qtbot.waitUntil(lambda: "Buffer: 50 %" in label_text(page, "memory values"))
     assert "Weight: 1,234" in label_text(page, "memory values")

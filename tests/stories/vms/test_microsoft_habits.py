@@ -15,7 +15,14 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.forms.vm_memory_field import VmMemoryField
 from hvgui.gui.widgets.question import RequestQuestion
-from tests.harness.window.user_actions import cluster_of, run_command, select_object, trigger, visible_widget
+from tests.harness.window.user_actions import (
+    cluster_of,
+    is_accepted,
+    run_command,
+    select_object,
+    trigger,
+    visible_widget,
+)
 
 pytestmark = pytest.mark.thorough
 
@@ -85,7 +92,7 @@ def test_nothing_is_applied_until_the_unit_is_selected(qtbot, furnished, command
     assert not dialog.buttons.main.isEnabled()
     assert dialog.focusWidget() is line.question.megabytes
     qtbot.keyClick(line.question.megabytes, Qt.Key.Key_Return)
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     assert line.amount == 3 * GIB
     assert not cluster_of(app).tasks, "Enter only answers the question"
 

@@ -9,7 +9,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.nodes.failures import CrashNode
-from tests.harness.window.user_actions import run_command, select_object
+from tests.harness.window.user_actions import is_accepted, run_command, select_object
 
 SAMPLE = "small-business"
 
@@ -19,7 +19,7 @@ def _open_migrate(app, qtbot) -> MigrateDialog:
     run_command(app, "vm.live-migrate-ask")
     qtbot.waitUntil(lambda: any(dialog.isVisible() for dialog in app.window.findChildren(MigrateDialog)))
     dialog = app.window.findChild(MigrateDialog)
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     app.bridge.session.play()
     return dialog
 

@@ -10,7 +10,7 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets import announcer
 from hvgui.requests.migration.live_migration import LiveMigrate
-from tests.harness.window.user_actions import run_command, select_object, wait_for_color
+from tests.harness.window.user_actions import is_accepted, run_command, select_object, wait_for_color
 
 SAMPLE = "small-business"
 
@@ -48,7 +48,7 @@ def test_end_of_a_job_whose_dialog_was_closed_is_spoken(app, qtbot, spoken):
     qtbot.waitUntil(lambda: any(dialog.isVisible() for dialog in app.window.findChildren(JobDialog)))
     dialog = app.window.findChild(JobDialog)
     job = dialog.job
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     wait_for_color(dialog)
     dialog.accept()
     qtbot.waitUntil(lambda: bool(job.running_tasks()))

@@ -7,6 +7,7 @@ good                   green  is blue
 allowed, with a price  amber  is blue; the remedy is beside the sentence
 allowed, but harmful   red    is plain and says "anyway"; Enter doesn't press it
 refused                red    is off; the draft's `obstacle` says why
+not there yet          gray   is blue; a press waits for a green answer
 =====================  =====  ===================================================
 
 While a job runs, the blue button is Run in background. At its end, it's the next step: another try after a failure or
@@ -62,6 +63,10 @@ def _while_drafting(job: Job[Any], rating: Rating) -> ButtonStates:
         real_step=job.backend.real_button_state(),
         hint=job.why_not_send() or job.backend.hint(),
     )
+    if job.draft.is_checking and not job.why_frozen():
+        # A disabled button would swallow a press right after typing. `EarlyPress` keeps it.
+        real_step = states.real_step and replace(states.real_step, why_not="")
+        return replace(states, main=replace(main, why_not=""), real_step=real_step)
     if rating is not Rating.BAD or job.why_not_send():
         return states
     if job.backend.is_simulated:

@@ -22,7 +22,7 @@ from hvgui.gui.style.theme import Theme
 from hvgui.shipped import shipped_file
 from tests.harness.window.card_actions import drag_over, drop_on
 from tests.harness.window.newcomer import Newcomer
-from tests.harness.window.user_actions import run_command, select_object, trigger
+from tests.harness.window.user_actions import is_accepted, run_command, select_object, trigger
 
 LAB = "Medium business"
 
@@ -120,7 +120,7 @@ def test_dynamic_memory_and_import_have_something_to_show_at_the_first_try(newco
     user.reads(dialog.banner.words.text, "will run on")
     assert dialog.banner.words.text().count(". ") == 0
     assert dialog.buttons.skip.isHidden()
-    user.until(lambda: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
+    user.until(lambda: dialog.job.forecast.is_current and is_accepted(dialog))
     user.clicks("apply", dialog)
     user.until(lambda: dialog.job.parts[0].task is not None)
     user.clicks("skip ahead", dialog)

@@ -47,7 +47,7 @@ from tests.harness.window.job_forecasts import has_current_forecast
 from tests.harness.window.live_dialogs import assert_in_view, blue_buttons, chart_of
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
-from tests.harness.window.user_actions import press_main, run_command, select_object, visible_widget
+from tests.harness.window.user_actions import is_accepted, press_main, run_command, select_object, visible_widget
 
 
 def _crash_target(user, work):
@@ -261,7 +261,7 @@ class JobUser:
         return self.dialog.job
 
     def waits_for_forecast(self):
-        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and has_current_forecast(self.dialog.job))
+        self.qtbot.waitUntil(lambda: is_accepted(self.dialog) and has_current_forecast(self.dialog.job))
 
     def sends(self):
         """Return the job's first task or operation, a second after its start and with the clock paused."""
@@ -598,7 +598,7 @@ def test_applying_a_checkpoint_shows_the_changes_that_are_lost_and_deleting_what
 
 def _assert_first_graph_is_in_view(user):
     dialog = user.dialog
-    user.qtbot.waitUntil(lambda: dialog.buttons.main.isEnabled() and not dialog.job.forecast.is_coming)
+    user.qtbot.waitUntil(lambda: is_accepted(dialog) and not dialog.job.forecast.is_coming)
     dialog.redraw()
     graph = dialog.findChild(JobGraph)
     if dialog.pictures.hides_live_graph:
@@ -640,7 +640,7 @@ def test_job_on_a_followed_cluster_has_its_forecast_its_commands_and_a_rehearsal
     )
     user = JobUser(qtbot, app, case)
     user.opens_form()
-    qtbot.waitUntil(lambda: user.rating is not Rating.UNKNOWN and user.dialog.buttons.main.isEnabled())
+    qtbot.waitUntil(lambda: user.rating is not Rating.UNKNOWN and is_accepted(user.dialog))
     assert user.dialog.buttons.main.text() == "Rehearse in a lab"
     assert user.dialog.buttons.powershell.commands
     assert not user.dialog.buttons.real_step.isVisible()

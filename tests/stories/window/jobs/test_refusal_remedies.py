@@ -21,7 +21,14 @@ from hvgui.gui.settings.window import SettingsWindow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from tests.harness.clusters.small_cluster import small_record, small_vm
-from tests.harness.window.user_actions import press_main, run_command, select_object, visible_widget, wait_for_color
+from tests.harness.window.user_actions import (
+    is_accepted,
+    press_main,
+    run_command,
+    select_object,
+    visible_widget,
+    wait_for_color,
+)
 
 VM = VmId(0)
 MIGRATE = "vm.live-migrate-ask"
@@ -49,7 +56,7 @@ def _wait_for(qtbot, dialog, words):
 
 
 def _run(qtbot, dialog):
-    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    qtbot.waitUntil(lambda: is_accepted(dialog))
     dialog.bridge.session.set_speed(200.0)
     press_main(dialog)
     qtbot.waitUntil(lambda: dialog.job.phase.is_over)
@@ -67,7 +74,7 @@ def _follow_cure(qtbot, app, dialog, link, label):
     assert cure.buttons.main.text() == f"&Back to {dialog.windowTitle()}"
     press_main(cure)
     assert visible_widget(app, JobDialog) is dialog
-    qtbot.waitUntil(lambda: dialog.buttons.main.isEnabled() and dialog.refusal.refused is None)
+    qtbot.waitUntil(lambda: is_accepted(dialog) and dialog.refusal.refused is None)
     assert dialog.refusal.isHidden()
     assert dialog.graphs.isVisible()
 
