@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import PENDING
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.building.samples import sample
@@ -16,6 +17,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model import job_forecast
 from hvgui.lab.forecasts import preview
 from hvgui.requests.core.problems import Problem
+from tests.harness.window.migrate_dialog import is_judged, open_migrate_dialog
 from tests.harness.window.newcomer import Newcomer
 
 
@@ -136,3 +138,33 @@ def test_draft_that_only_the_engine_refuses_is_red_with_that_reason(
 
     assert dialog.brief().rating is Rating.BAD
     assert refusal.message in dialog.brief().summary
+
+
+@pytest.mark.parametrize("sketches", [True, False])
+def test_draft_keeps_its_judgment_while_another_vm_gets_its_lines(user: Newcomer, qtbot, sketches: bool) -> None:
+    vms = (user.vm("APP02").id, user.vm("WEB01").id)
+    dialog = open_migrate_dialog(user.app.window, user.bridge, vms, TaskKind.LIVE_MIGRATION, None)
+    job = dialog.job
+    job.forecast.sketches = sketches
+    qtbot.waitUntil(lambda: is_judged(dialog))
+    judgment = dialog.brief().lead
+    stages = set()
+    job.changed.connect(lambda: stages.add(job.forecast.stage))
+
+    dialog.page.keep_vm(vms[1])
+    assert job.scene().preview is None, "those are the lines of the other VM"
+    qtbot.waitUntil(lambda: is_judged(dialog))
+
+    assert stages == {job_forecast.ForecastStage.JUDGED}
+    assert dialog.brief().lead == judgment
+    assert {progress.task for progress in job.scene().preview.progress} == {job.expected_tasks[vms[1]].id}
+
+
+def test_too_many_migrations_get_a_gray_card(user: Newcomer, qtbot, monkeypatch) -> None:
+    monkeypatch.setattr("hvgui.gui.features.migration.migrate.job._MAX_PREVIEWED", 1)
+    vms = (user.vm("APP02").id, user.vm("WEB01").id)
+    dialog = open_migrate_dialog(user.app.window, user.bridge, vms, TaskKind.LIVE_MIGRATION, None)
+    qtbot.waitUntil(lambda: not dialog.job.draft.is_checking)
+
+    assert dialog.brief().rating is Rating.UNKNOWN
+    assert "too many migrations" in dialog.brief().summary

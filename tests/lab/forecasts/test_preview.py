@@ -6,18 +6,23 @@ import itertools
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vm_settings import MemoryRegion, MemorySettings
+from hvgui.cluster.results.harm import INTERRUPTS
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
+from hvgui.lab.forecasts import further_runs
+from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.engine.engine_world import NODE2, VM, guest, lab_record
 from tests.harness.engine.memory_labs import TODAY, dynamic_guest
@@ -83,3 +88,43 @@ def test_preview_of_memory_has_the_values_of_whole_samples_without_taking_any(mo
     sample = metrics_sample(world)
     for name, row in metrics:
         assert found.values[name, row][-1] == getattr(sample, name)[row] > 0, name
+
+
+@pytest.mark.parametrize(("change", "rating"), [(True, Rating.WARNING), (False, Rating.GOOD)])
+def test_restart_is_only_harm_as_the_price_of_a_change(change: bool, rating: Rating):
+    world = new_world(lab_record(guest()), 1)
+    compatible = replace(processors_of(world.cluster.vms[VM]), compatibility=True)
+    then = (compatible, StartVm(VM)) if change else (StartVm(VM),)
+    harm = preview(world, PreviewQuestion((ShutDownVm(VM),), (RECEIVED,), then=then)).harm
+    assert harm.rating is rating
+    assert [reason.code for reason in harm.interruptions] == [INTERRUPTS] * change
+
+
+def test_single_migration_has_the_ranges_and_the_harm_of_its_forecast():
+    world = new_world(lab_record(guest(regions=(MemoryRegion("heap", 2 * GIB, 1e9),))), 1)
+    told = forecast(world, MIGRATION)
+    found = preview(world.fork(), PreviewQuestion((MIGRATION,), (RECEIVED,)))
+    assert told.harm.vms
+    assert found.harm == told.harm
+    assert found.forecast.blackout_seconds == told.blackout_seconds
+    assert found.forecast.duration_seconds == told.duration_seconds
+
+
+def test_loss_in_a_further_run_is_harm_in_the_dialog_and_in_python(monkeypatch: pytest.MonkeyPatch):
+    run_to_end = further_runs._run_to_end
+
+    def lose_connections(*arguments):
+        task = run_to_end(*arguments)
+        return replace(task, result=replace(task.result, connections_lost=3))
+
+    monkeypatch.setattr(further_runs, "_run_to_end", lose_connections)
+    world = new_world(lab_record(guest()), 1)
+    found = preview(world.fork(), PreviewQuestion((MIGRATION,), (RECEIVED,)))
+    assert found.tasks[0].result.connections_lost == 0
+    assert [entry.loses_connections for entry in found.harm.vms] == [True]
+    assert found.harm == forecast(world, MIGRATION).harm
+
+
+def test_sketch_has_no_ranges_and_no_harm():
+    found = preview(new_world(lab_record(guest()), 1), PreviewQuestion((MIGRATION,), (RECEIVED,), is_sketch=True))
+    assert (found.is_sketch, found.forecast, found.harm) == (True, None, None)

@@ -1,8 +1,8 @@
-"""What the clients of a VM lose when it returns to a checkpoint. Its stop was asked for, but isn't the purpose."""
+"""What the clients of a VM lose through a stop that was asked for, but isn't the job's purpose."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
@@ -10,18 +10,38 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import INTERRUPTS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.values.ids import VmId
 from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
 
 
-def list_interruptions(cluster: Cluster, requests: Iterable[Request]) -> Iterator[Remark]:
-    """Yield a warning for each VM whose clients notice its return."""
+def list_interruptions(cluster: Cluster, requests: Sequence[Request]) -> Iterator[Remark]:
+    """Yield a warning for each VM whose clients notice its return to a checkpoint, or that restarts for a change."""
+    for vm in _restarted_for_changes(cluster, requests):
+        yield Remark(Rating.WARNING, f"{vm.name} is unavailable while it restarts.", INTERRUPTS, vm.name)
     for request in requests:
         vm = request.vm_in(cluster)
         if vm is None or not isinstance(request, ApplySnapshot | RevertVm):
             continue
         if text := interruption_text(cluster, vm):
             yield Remark(Rating.WARNING, text, INTERRUPTS, vm.name)
+
+
+def _restarted_for_changes(cluster: Cluster, requests: Sequence[Request]) -> Iterator[VirtualMachine]:
+    """Yield the VMs that the job shuts down, changes, and starts again."""
+    shut_down: set[VmId] = set()
+    changed: set[VmId] = set()
+    for request in requests:
+        vm = request.vm_in(cluster)
+        if vm is None:
+            continue
+        if isinstance(request, ShutDownVm):
+            shut_down.add(vm.id)
+        elif isinstance(request, StartVm) and vm.id in changed:
+            yield vm
+        elif vm.id in shut_down:
+            changed.add(vm.id)
 
 
 def interruption_text(cluster: Cluster, vm: VirtualMachine) -> str:
