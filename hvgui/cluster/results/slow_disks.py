@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.assumed_marker import marked
@@ -76,7 +77,8 @@ class SlowDisks(msgspec.Struct, frozen=True):
         """Return the remark on slowed VMs, unless there is nothing to say. A job that is over warns of nothing."""
         if self.effect is DiskEffect.NONE:
             return []
-        return [Remark(NEUTRAL if is_over else self.rating, self._sentence(is_over=is_over), SLOW_DISKS)]
+        rating = NEUTRAL if is_over else self.rating
+        return [Remark(rating, self._sentence(is_over=is_over), SLOW_DISKS, self.vm_name or THE_CLUSTER)]
 
     def _sentence(self, *, is_over: bool) -> str:
         if self.effect is DiskEffect.UNKNOWN:

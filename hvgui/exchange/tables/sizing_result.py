@@ -9,7 +9,7 @@ import msgspec
 import numpy as np
 
 from hvgui.cluster.records.balancing import LoadWatch
-from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
@@ -234,11 +234,15 @@ class Sizing(msgspec.Struct, frozen=True):
             needed = format_bytes(self.needed_storage_bytes)
             available = format_bytes(self.storage_bytes)
             text = f"The storage has {available}, and the disks may grow to {needed}."
-            small = Statement(Aspect.SPACE, Rating.WARNING, "The storage is too small", text)
+            small = Statement(
+                Aspect.SPACE, Rating.WARNING, "The storage is too small", text, forecast="", subject=WHOLE_CLUSTER
+            )
             assessment = with_statements(assessment, (small,))
         elif self.storage_doubt:
             text = f"The storage wasn't checked, because {self.storage_doubt}."
-            unsure = Statement(Aspect.SPACE, Rating.UNKNOWN, "The storage wasn't checked", text)
+            unsure = Statement(
+                Aspect.SPACE, Rating.UNKNOWN, "The storage wasn't checked", text, forecast="", subject=WHOLE_CLUSTER
+            )
             assessment = with_statements(assessment, () if self.is_storage_assumed else (unsure,))
             assessment = msgspec.structs.replace(assessment, not_checked=(*assessment.not_checked, "storage capacity"))
         if self.n_minus_1 in ("yes", assessment.n_minus_1) or assessment.n_minus_1 == "no":
@@ -255,7 +259,10 @@ class Sizing(msgspec.Struct, frozen=True):
         rest = msgspec.structs.replace(
             assessment.without(Aspect.N_MINUS_1), n_minus_1=value.answer, node_failure=stated
         )
-        return with_statements(rest, (Statement(Aspect.N_MINUS_1, stated.rating, title, stated.sentence),))
+        return with_statements(
+            rest,
+            (Statement(Aspect.N_MINUS_1, stated.rating, title, stated.sentence, forecast="", subject=WHOLE_CLUSTER),),
+        )
 
 
 class Proposal(msgspec.Struct, frozen=True):

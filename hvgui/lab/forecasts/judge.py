@@ -25,14 +25,21 @@ from msgspec.structs import replace
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PENDING, RESTS_ON, Brief, Remark, extended, rests_on
 from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST, WILL_FAIL, Harm
-from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM, led_by_harm, remarks_on_job, with_color_of_harm
+from hvgui.cluster.results.harm_answer import (
+    CLIENTS_NOTICE,
+    EVICTED,
+    HARM,
+    led_by_harm,
+    remarks_on_job,
+    with_color_of_harm,
+)
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.lab.forecasts.answers.finding_remarks import with_caveats
 from hvgui.lab.messages.frames import Forecast
 
 NO_WORDS = Brief("", Rating.GOOD)
 _NOTHING_WORSE = Assessment()
-_TELLING_HARM = (INTERRUPTS, CLIENTS_NOTICE)
+_TELLING_HARM = (INTERRUPTS, CLIENTS_NOTICE, EVICTED)
 """The codes of words that tell what the job's own work does to its VMs."""
 
 _Ratings = Mapping[tuple[str, str], Rating]

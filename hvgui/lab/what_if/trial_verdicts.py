@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, Question
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
@@ -78,7 +78,13 @@ def _load_statement(cluster: Cluster, load: Reason) -> Statement:
     if load.code is not ReasonCode.OVERLOADED:
         sentence = capitalized(sentence)
         return Statement(
-            aspect, load.code.verdict.rating, "The other nodes are overloaded", sentence, sentence, amount=load.share
+            aspect,
+            load.code.verdict.rating,
+            "The other nodes are overloaded",
+            sentence,
+            sentence,
+            subject=WHOLE_CLUSTER,
+            amount=load.share,
         )
     node = cluster.nodes[load.nodes[0]]
     return Statement(

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import first_memory_file_bytes
-from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
+from hvgui.cluster.results.afterward import THE_CLUSTER, AfterwardAnswer, StandingQuestion
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.margin_limits import EVERYTHING_STOPS, days_of, is_unchanged, share_filled_a_day
 from hvgui.cluster.results.rating import NEUTRAL, Rating
@@ -98,7 +98,9 @@ def _answer_on_failover(difference: Difference, now: Margins) -> AfterwardAnswer
         return _warning_on_failures(difference, now)
     margins = now.failures(difference.question)
     verdict = state_each_node(now.cluster, [now.with_price(margin) for margin in margins.values()])
-    answer = AfterwardAnswer(difference.question, Rating.GOOD, verdict.title, sentence=verdict.sentence, after=0.0)
+    answer = AfterwardAnswer(
+        difference.question, Rating.GOOD, verdict.title, sentence=verdict.sentence, after=0.0, subject=THE_CLUSTER
+    )
     if verdict.value is VerdictValue.UNKNOWN:
         return replace(answer, rating=Rating.UNKNOWN, short_text="Failover isn't known", after=None)
     if verdict.value is VerdictValue.AT_A_PRICE:
@@ -157,7 +159,8 @@ def _warning_on_failures(difference: Difference, now: Margins) -> AfterwardAnswe
         before=max(earlier.values(), default=0.0) if difference.was_known else None,
         after=max(margin.figure for margin in margins.values()),
         vms=worst.vms,
-        earlier=tuple(difference.earlier.items()),
+        earlier_figures=tuple(difference.earlier.items()),
+        subject=THE_CLUSTER,
     )
 
 
@@ -186,7 +189,8 @@ def _warning_on_side_effects(difference: Difference, now: Margins, worse: Sequen
         before=max(without_side_effects(difference.earlier).values()),
         after=max(margin.figure for margin in margins.values()),
         vms=reason.vms,
-        earlier=tuple(difference.earlier.items()),
+        earlier_figures=tuple(difference.earlier.items()),
+        subject=THE_CLUSTER,
     )
 
 
@@ -214,8 +218,9 @@ def _answer_on_memory(difference: Difference, now: Margins, node: NodeId) -> Aft
     cluster = now.cluster
     peak = now.memory(node)
     name = cluster.nodes[node].name
-    answer = AfterwardAnswer(StandingQuestion.MEMORY, Rating.UNKNOWN, f"The peak on {name} isn't known", node=node)
-    answer = replace(answer, subject=name)
+    answer = AfterwardAnswer(
+        StandingQuestion.MEMORY, Rating.UNKNOWN, f"The peak on {name} isn't known", node=node, subject=name
+    )
     if peak is None:
         return replace(answer, sentence=f"It isn't known how much memory {name} has free.")
     if not peak.lacks and not peak.is_certain:
@@ -252,7 +257,7 @@ def _answer_on_memory(difference: Difference, now: Margins, node: NodeId) -> Aft
         forecast=forecast,
         sentence=sentence,
         vms=tuple(worse),
-        earlier=tuple((vm, earlier[vm]) for vm in worse),
+        earlier_figures=tuple((vm, earlier[vm]) for vm in worse),
     )
 
 
@@ -267,12 +272,12 @@ def _answers_on_loads(
         for node in cluster.up_nodes:
             if node.id in subjects:
                 answer = _answer_on_load(difference, now.processors(node.id), node.id, node.name)
-                yield replace(answer, node=node.id, subject=node.name)
+                yield replace(answer, node=node.id)
         return
     for san, load in now.storage.items():
         if san in subjects:
             name = cluster.sans[san].name
-            yield replace(_answer_on_load(difference, load, san, name), san=san, subject=name)
+            yield replace(_answer_on_load(difference, load, san, name), san=san)
 
 
 def _answer_on_load(difference: Difference, load: PeakLoad, subject: Hashable, name: str) -> AfterwardAnswer:
@@ -280,8 +285,10 @@ def _answer_on_load(difference: Difference, load: PeakLoad, subject: Hashable, n
     resource = "processors" if question is StandingQuestion.PROCESSORS else "speed"
     if not load.is_beyond:
         if load.is_certain:
-            return AfterwardAnswer(question, Rating.GOOD, f"{name} has enough {resource} at its peak", after=0.0)
-        return AfterwardAnswer(question, Rating.UNKNOWN, f"The peak load on {name} isn't known")
+            return AfterwardAnswer(
+                question, Rating.GOOD, f"{name} has enough {resource} at its peak", after=0.0, subject=name
+            )
+        return AfterwardAnswer(question, Rating.UNKNOWN, f"The peak load on {name} isn't known", subject=name)
     earlier = difference.earlier.get(subject)
     short_text = f"{name} is {format_percent(load.peak)} busy at its peak"
     if load.peak > 1.0:
@@ -295,7 +302,8 @@ def _answer_on_load(difference: Difference, load: PeakLoad, subject: Hashable, n
         before=earlier,
         after=load.peak,
         vms=load.vms,
-        earlier=((subject, earlier or 0.0),),
+        earlier_figures=((subject, earlier or 0.0),),
+        subject=name,
     )
     if subject in difference.worse:
         return answer
@@ -327,8 +335,9 @@ def _answer_on_space(difference: Difference, now: Margins, place: StoragePlace) 
     cluster = now.cluster
     name = place.name_in(cluster)
     runway = now.space(place)
-    answer = AfterwardAnswer(StandingQuestion.SPACE, Rating.UNKNOWN, f"The space on {name} isn't known", place=place)
-    answer = replace(answer, subject=name)
+    answer = AfterwardAnswer(
+        StandingQuestion.SPACE, Rating.UNKNOWN, f"The space on {name} isn't known", place=place, subject=name
+    )
     if runway is None:
         return answer if is_space_unread(cluster, place) else None
     earlier = difference.earlier.get(place)
@@ -340,7 +349,7 @@ def _answer_on_space(difference: Difference, now: Margins, place: StoragePlace) 
         return _with_long_runway(answer, name, runway, earlier_days)
 
     vms = pausing_vms(cluster, place)
-    answer = replace(answer, before=earlier_days, vms=tuple(vms), earlier=((place, earlier or 0.0),))
+    answer = replace(answer, before=earlier_days, vms=tuple(vms), earlier_figures=((place, earlier or 0.0),))
     time = runway_text(runway.days)
     short_text = f"{name} is critically full"
     when = ""
@@ -411,7 +420,7 @@ def _warnings_on_starts(difference: Difference, now: Margins) -> Iterator[Afterw
             after=float(len(vms)),
             place=place,
             vms=tuple(vms),
-            earlier=tuple((vm, 0.0) for vm in vms),
+            earlier_figures=tuple((vm, 0.0) for vm in vms),
             subject=place.name_in(cluster),
         )
 
@@ -435,4 +444,6 @@ def notes_on_starts(then: Margins, now: Margins, nodes: Collection[Hashable]) ->
     where = f"on {plural(len(vms), 'its', 'their')} node"
     forecast = f"{names}, which {plural(len(vms), 'is', 'are')} stopped, could no longer start {where}."
     sentence = f"{names} can't start {where} now."
-    yield AfterwardAnswer(StandingQuestion.START, NEUTRAL, f"{names} can't start", forecast, sentence, vms=tuple(vms))
+    yield AfterwardAnswer(
+        StandingQuestion.START, NEUTRAL, f"{names} can't start", forecast, sentence, vms=tuple(vms), subject=names
+    )

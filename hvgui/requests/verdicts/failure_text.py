@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import Priority
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_DOWN_VMS,
@@ -198,7 +198,9 @@ def node_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Stat
     elif worst.value is VerdictValue.AT_A_PRICE:
         forecast = f"The cluster will sustain a node failure, but {_consequence(cluster, worst)}."
         amount = _AMOUNTS.get(worst.reasons[0].code, min(worst.reasons[0].share, 2.0) / 4.0)
-    return Statement(Aspect.N_MINUS_1, stated.rating, stated.title, stated.sentence, forecast, amount=amount)
+    return Statement(
+        Aspect.N_MINUS_1, stated.rating, stated.title, stated.sentence, forecast, subject=WHOLE_CLUSTER, amount=amount
+    )
 
 
 def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Statement | None:

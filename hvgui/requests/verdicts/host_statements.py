@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import BadState, FactGap, OptionalSetting, Quest
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vm_settings import StartAction, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import Aspect, Statement, stated
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import gap_of, source_of
@@ -70,17 +70,17 @@ def _unknown(cluster: Cluster, aspect: Aspect, gap: FactGap) -> Statement:
 
 
 def _unknown_because(aspect: Aspect, reason: str, remedy: str) -> Statement:
-    return stated(aspect, Rating.UNKNOWN, _UNKNOWN_TITLES[aspect], reason, remedy, "not-read")
+    return stated(aspect, Rating.UNKNOWN, _UNKNOWN_TITLES[aspect], reason, remedy, "not-read", subject=WHOLE_CLUSTER)
 
 
 def _good(aspect: Aspect, title: str, detail: str = "") -> Statement:
-    return stated(aspect, Rating.GOOD, title, detail, "", "")
+    return stated(aspect, Rating.GOOD, title, detail, "", "", subject=WHOLE_CLUSTER)
 
 
 def _warning(
     aspect: Aspect, code: str, title: str, detail: str, remedy: str, vms: Iterable[VirtualMachine]
 ) -> Statement:
-    statement = stated(aspect, Rating.WARNING, title, detail, remedy, code)
+    statement = stated(aspect, Rating.WARNING, title, detail, remedy, code, subject=WHOLE_CLUSTER)
     return replace(statement, vms=tuple(vm.id for vm in vms))
 
 
@@ -150,7 +150,15 @@ def drive_verdict(cluster: Cluster) -> Statement:
     places = places_with_disks(cluster)
     if full := [finding for place in places if (finding := _full_place(cluster, place))]:
         worst = max(full, key=lambda finding: finding.severity.rating.rank)
-        return stated(aspect, worst.severity.rating, worst.title, worst.consequence, worst.fix.advice, worst.kind)
+        return stated(
+            aspect,
+            worst.severity.rating,
+            worst.title,
+            worst.consequence,
+            worst.fix.advice,
+            worst.kind,
+            subject=WHOLE_CLUSTER,
+        )
     return _growth_verdict(cluster, places)
 
 
@@ -242,7 +250,15 @@ def _restart_verdict(cluster: Cluster) -> Statement:
     vms = [vm for vm in cluster.vms.values() if vm.can_run]
     returning = [vm for vm in vms if _starts_with_host(vm)]
     if finding := _danger_to_restart(cluster, returning):
-        return stated(aspect, Rating.WARNING, "VMs may not come back", f"{finding.title}.", finding.fix.advice, "fault")
+        return stated(
+            aspect,
+            Rating.WARNING,
+            "VMs may not come back",
+            f"{finding.title}.",
+            finding.fix.advice,
+            "fault",
+            subject=WHOLE_CLUSTER,
+        )
     verdict = _no_memory_to_return(cluster, returning) or _staying_off(cluster, vms)
     return verdict or _unknown_return(cluster, vms, returning) or _all_return(returning)
 

@@ -64,9 +64,10 @@ def link_statement(cluster: Cluster, link: Link) -> Statement:
     title = f"{node}'s link to {network} is down"
     consequence = "The node can't communicate over that network."
     remedy = "Restore the link, and check its switch."
-    statement = stated(Aspect.NETWORK, Rating.WARNING, title, consequence, remedy, "link-down")
     # Accepted risks are stored under the subject.
-    return replace(statement, subject=f"{node}: {network} is down", node=link.node, network=link.network)
+    subject = f"{node}: {network} is down"
+    statement = stated(Aspect.NETWORK, Rating.WARNING, title, consequence, remedy, "link-down", subject=subject)
+    return replace(statement, node=link.node, network=link.network)
 
 
 def partition_statement(network: Network) -> Statement:
@@ -75,7 +76,12 @@ def partition_statement(network: Network) -> Statement:
     if not network.partition:
         consequence = "The inventory doesn't say between which nodes, so that isn't simulated."
     title = f"The network {network.name} is partitioned"
-    statement = stated(
-        Aspect.NETWORK, Rating.WARNING, title, consequence, "Check its switches and cables.", "partition"
+    return stated(
+        Aspect.NETWORK,
+        Rating.WARNING,
+        title,
+        consequence,
+        "Check its switches and cables.",
+        "partition",
+        subject=network.name,
     )
-    return replace(statement, subject=network.name)

@@ -11,7 +11,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel, Tally
-from hvgui.cluster.results.assessment import Aspect, Statement, stated
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement, stated
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import (
@@ -167,8 +167,10 @@ def firewall_statement(node: Node) -> Statement:
 
 
 def _state_statement(node: Node, rating: Rating, predicate: str, code: str, consequence: str, remedy: str) -> Statement:
-    statement = stated(Aspect.NODE_STATE, rating, f"{node.name} {predicate}", consequence, remedy, code)
-    return replace(statement, subject=node.name, node=node.id)
+    statement = stated(
+        Aspect.NODE_STATE, rating, f"{node.name} {predicate}", consequence, remedy, code, subject=node.name
+    )
+    return replace(statement, node=node.id)
 
 
 def quorum_statement(cluster: Cluster) -> Statement:
@@ -183,6 +185,7 @@ def quorum_statement(cluster: Cluster) -> Statement:
             f"Forced quorum: {votes}",
             f"The cluster runs with forced quorum: {votes}.",
             f"The cluster will run with forced quorum: {votes}.",
+            subject=WHOLE_CLUSTER,
             code="quorum-forced",
             remedy=_remedy_for_missing_nodes(with_witness=model_of(cluster).has_witness),
         )
@@ -193,12 +196,15 @@ def quorum_statement(cluster: Cluster) -> Statement:
             f"No quorum: {votes}",
             "The cluster has stopped because it lost quorum.",
             "The cluster will stop because it loses quorum.",
+            subject=WHOLE_CLUSTER,
             code="no-quorum",
             remedy=_remedy_for_missing_nodes(with_witness=model_of(cluster).has_witness),
         )
     if gaps := doubts(cluster, Question.QUORUM):
         sentence = f"The votes aren't known: {gap_clause(cluster, gaps[0])}. {gap_remedy(cluster, gaps[0])}"
-        return Statement(Aspect.QUORUM, Rating.UNKNOWN, "Quorum is unknown", sentence)
+        return Statement(
+            Aspect.QUORUM, Rating.UNKNOWN, "Quorum is unknown", sentence, forecast="", subject=WHOLE_CLUSTER
+        )
     return _statement_on_votes(cluster, tally, votes)
 
 
@@ -239,6 +245,7 @@ def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement
             f"{votes}, none to spare",
             f"The cluster has {votes}, and stops if one more is lost.",
             f"The cluster will have {votes}, and will stop if one more is lost.",
+            subject=WHOLE_CLUSTER,
             code="no-spare-vote",
             remedy=_remedy_for_spare_vote(cluster),
         )
@@ -247,12 +254,23 @@ def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement
         sentence = f"The cluster has {votes}, but stops {loss}."
         forecast = f"The cluster will stop {loss}."
         return Statement(
-            Aspect.QUORUM, Rating.WARNING, f"{votes}, two on {host.name}", sentence, forecast, node=host.id
+            Aspect.QUORUM,
+            Rating.WARNING,
+            f"{votes}, two on {host.name}",
+            sentence,
+            forecast,
+            subject=WHOLE_CLUSTER,
+            node=host.id,
         )
     if has_lost_witness(cluster):
         sentence = f"The cluster has {tally}, but its witness is unavailable."
         return Statement(
-            Aspect.QUORUM, Rating.WARNING, f"{votes}, no witness", sentence, "The witness will be unavailable."
+            Aspect.QUORUM,
+            Rating.WARNING,
+            f"{votes}, no witness",
+            sentence,
+            "The witness will be unavailable.",
+            subject=WHOLE_CLUSTER,
         )
     rating = Rating.GOOD if tally.present == tally.votes else Rating.WARNING
-    return Statement(Aspect.QUORUM, rating, votes, f"The cluster has {tally}.")
+    return Statement(Aspect.QUORUM, rating, votes, f"The cluster has {tally}.", forecast="", subject=WHOLE_CLUSTER)

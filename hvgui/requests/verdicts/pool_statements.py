@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import DriveState, Health
-from hvgui.cluster.results.assessment import Aspect, Statement, stated
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair, unallocated_bytes
@@ -72,15 +72,17 @@ def _pool_health(cluster: Cluster) -> Iterator[Statement]:
         time = format_seconds(rounded(progress.seconds_left))
         sentence += f" The repair has {format_bytes(left)} left, which takes an estimated {time}."
     # Forecasts don't mention it, because it follows from any node or drive that is taken out.
-    yield Statement(Aspect.POOL_HEALTH, Rating.WARNING, title, sentence, subject="degraded", amount=len(degraded))
+    yield Statement(
+        Aspect.POOL_HEALTH, Rating.WARNING, title, sentence, forecast="", subject="degraded", amount=len(degraded)
+    )
 
 
 def _pool_drives(cluster: Cluster) -> Iterator[Statement]:
     """Return a statement on each drive that has failed, or has a warning."""
     weak = [(drive, weak_drive(cluster, drive)) for drive in cluster.pool.weak_drives if drive.node in cluster.nodes]
     for drive, finding in (*failed_drives(cluster), *weak):
-        statement = as_statement(finding, Aspect.POOL_DRIVES)
-        yield replace(statement, subject=drive_name(cluster, drive.key), node=drive.node)
+        statement = as_statement(finding, Aspect.POOL_DRIVES, drive_name(cluster, drive.key))
+        yield replace(statement, node=drive.node)
 
 
 def _are(luns: Sequence[LunId]) -> str:
@@ -107,7 +109,15 @@ def pool_space_statements(cluster: Cluster) -> Iterator[Statement]:
         free = format_bytes(unallocated_bytes(pool))
         full = f"{format_percent(share)} full, with {free} left for its thin volumes and their copies"
     rating = finding.severity.rating
-    statement = stated(Aspect.POOL_SPACE, rating, finding.title, finding.consequence, finding.fix.advice, "pool-full")
+    statement = stated(
+        Aspect.POOL_SPACE,
+        rating,
+        finding.title,
+        finding.consequence,
+        finding.fix.advice,
+        "pool-full",
+        subject=WHOLE_CLUSTER,
+    )
     yield replace(statement, forecast=f"The pool will be {full}.", amount=share)
 
 
@@ -132,7 +142,9 @@ def pool_reserve_statements(cluster: Cluster) -> Iterator[Statement]:
         title = f"The pool has no room to rebuild {drive}"
         lack = f"too little reserve: if {drive} fails, there is no room to rebuild it"
         consequence = "If one fails, the volumes stay degraded until it's replaced."
-    statement = stated(Aspect.POOL_RESERVE, rating, title, consequence, MORE_RESERVE, "pool-reserve")
+    statement = stated(
+        Aspect.POOL_RESERVE, rating, title, consequence, MORE_RESERVE, "pool-reserve", subject=WHOLE_CLUSTER
+    )
     yield replace(statement, forecast=f"The pool will have {lack}.")
 
 
@@ -170,6 +182,7 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
                 f"Losing {loss.value} takes volumes offline",
                 f"{names} {plural(len(luns), 'goes', 'go')} offline {if_it_fails}.",
                 f"{names} will go offline {if_it_fails}." if loss is Loss.DRIVE else "",
+                subject=WHOLE_CLUSTER,
                 amount=len(risks),
             )
             return
@@ -187,4 +200,11 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
     sentence = f"All volumes of the pool stay online if {limit}."
     if has_room_for_repair(cluster.pool, one_more=True):
         sentence += " The pool has room to rebuild a drive."
-    yield Statement(Aspect.POOL_FAILURES, Rating.GOOD, f"Volumes can lose {survivable}", sentence)
+    yield Statement(
+        Aspect.POOL_FAILURES,
+        Rating.GOOD,
+        f"Volumes can lose {survivable}",
+        sentence,
+        forecast="",
+        subject=WHOLE_CLUSTER,
+    )

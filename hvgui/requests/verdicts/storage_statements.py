@@ -57,22 +57,25 @@ def san_statement(san: San) -> Statement:
 def lun_statement(cluster: Cluster, lun: Lun) -> Statement:
     """Return the statement on a LUN that is offline."""
     if lun == witness_disk(cluster) and (finding := failed_witness(cluster)):
-        return replace(as_statement(finding, Aspect.STORAGE), subject=lun.name, code="lun-offline")
+        return replace(as_statement(finding, Aspect.STORAGE, lun.name), code="lun-offline")
     return _unavailable(lun.name, "lun-offline")
 
 
 def _unavailable(name: str, code: str) -> Statement:
     consequence = "The VMs that are stored there can't run."
-    statement = stated(Aspect.STORAGE, Rating.BAD, f"{name} is unavailable", consequence, _RESTORE_STORAGE, code)
-    return replace(statement, subject=name)
+    return stated(
+        Aspect.STORAGE, Rating.BAD, f"{name} is unavailable", consequence, _RESTORE_STORAGE, code, subject=name
+    )
 
 
 def path_statement(node: Node, san: San) -> Statement:
     """Return the statement on a path that is down."""
     title = f"{node.name} can't access {san.name}"
     consequence = "It can only use that storage through other nodes, if at all."
-    statement = stated(Aspect.STORAGE, Rating.WARNING, title, consequence, "Restore the path.", "path-down")
-    return replace(statement, subject=title, node=node.id)
+    statement = stated(
+        Aspect.STORAGE, Rating.WARNING, title, consequence, "Restore the path.", "path-down", subject=title
+    )
+    return replace(statement, node=node.id)
 
 
 def volume_state_statement(cluster: Cluster, volume: Volume) -> Statement | None:
@@ -94,8 +97,10 @@ def volume_state_statement(cluster: Cluster, volume: Volume) -> Statement | None
         rating = Rating.BAD
     title = f"{volume.name} is {_VOLUME_WORDS.get(state, 'offline')}"
     code = "volume-not-direct" if state is volume.state else "volume-impaired"
-    statement = stated(Aspect.STORAGE, rating, title, _effect_on_vms(volume, state, len(stored)), remedy, code)
-    return replace(statement, subject=volume.name, volume=volume.id, vms=stopped)
+    statement = stated(
+        Aspect.STORAGE, rating, title, _effect_on_vms(volume, state, len(stored)), remedy, code, subject=volume.name
+    )
+    return replace(statement, volume=volume.id, vms=stopped)
 
 
 def _effect_on_vms(volume: Volume, state: VolumeState, vm_count: int) -> str:
@@ -117,5 +122,5 @@ def _space_statements(cluster: Cluster, volume: Volume) -> Iterator[Statement]:
     forecast = f"{volume.name} will be {'full' if share >= 1 else 'nearly full'}: {free} free."
     if is_only_short_by_writing(cluster, StoragePlace(volume.id)):
         forecast = ""  # Only the guests' writing fills it, and a job's row Afterward tells that.
-    statement = as_statement(finding, Aspect.SPACE)
-    yield replace(statement, forecast=forecast, amount=share, subject=volume.name, volume=volume.id)
+    statement = as_statement(finding, Aspect.SPACE, volume.name)
+    yield replace(statement, forecast=forecast, amount=share, volume=volume.id)

@@ -9,7 +9,7 @@ from hvgui.cluster.records.failover import AffinityRule
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
 from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import harm_of_moves
@@ -44,6 +44,7 @@ def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
             f"{len(vms):,} {plural(len(vms), 'VM', 'VMs')} {are} unavailable",
             f"{names} {are} unavailable{cause}. {vms[0].pending}".strip(),
             f"{names} will be unavailable{cause}.",
+            subject=WHOLE_CLUSTER,
             amount=len(vms),
         )
 
@@ -71,7 +72,17 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
     clients = f"Clients of {vm_names(cluster, vms)}"
     forecast = f"{clients} will be interrupted." if cut else clients_sentences(harm, is_real=is_imported(cluster))
     sentence = f"{clients} were interrupted."
-    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
+    return (
+        Statement(
+            Aspect.CLIENTS,
+            Rating.WARNING,
+            "Clients are affected",
+            sentence,
+            forecast,
+            subject=WHOLE_CLUSTER,
+            amount=len(vms),
+        ),
+    )
 
 
 def broken_rules(cluster: Cluster) -> Iterator[Statement]:

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
 from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of
 from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.harm_answer import DATA_LOSS, rated, remarks_on_job
@@ -70,7 +70,14 @@ def test_forecast_that_ends_early_is_not_green():
 
 
 def test_lost_redundancy_is_the_second_line_of_a_green_answer():
-    lost = Statement(Aspect.N_MINUS_1, Rating.BAD, "Can't sustain a node failure", "", "No other node can fail.")
+    lost = Statement(
+        Aspect.N_MINUS_1,
+        Rating.BAD,
+        "Can't sustain a node failure",
+        "",
+        "No other node can fail.",
+        subject=WHOLE_CLUSTER,
+    )
     brief = rated(brief_of(READY.sentence, Rating.GOOD, remarks_on_job(Assessment((lost,)))), NO_HARM)
     assert brief == Brief(READY.sentence, Rating.GOOD, outcome="No other node can fail.")
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.engine.new_world import new_world
@@ -367,7 +367,7 @@ def test_an_accepted_fault_does_not_cover_one_of_another_kind(carried, monkeypat
     ],
 )
 def test_only_trouble_that_is_surely_elsewhere_is_passed_over(aspect, subject, is_kept):
-    statement = Statement(aspect, Rating.WARNING, "", "", **subject)
+    statement = Statement(aspect, Rating.WARNING, "", "", forecast="", subject=WHOLE_CLUSTER, **subject)
     assert _is_statement_elsewhere(statement, RECORD.vms[FIRST], Cluster(RECORD)) is not is_kept
 
 
@@ -375,7 +375,7 @@ def test_only_trouble_that_is_surely_elsewhere_is_passed_over(aspect, subject, i
 def test_trouble_on_any_of_its_volumes_concerns_a_vm(volume, is_elsewhere):
     vm = RECORD.vms[FIRST]
     disks = tuple(replace(vm.disks[0], volume=own_volume) for own_volume in (0, 1))
-    statement = Statement(Aspect.SPACE, Rating.WARNING, "", "", volume=volume)
+    statement = Statement(Aspect.SPACE, Rating.WARNING, "", "", forecast="", subject=WHOLE_CLUSTER, volume=volume)
     assert _is_statement_elsewhere(statement, replace(vm, disks=disks), Cluster(RECORD)) is is_elsewhere
 
 

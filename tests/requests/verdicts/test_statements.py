@@ -30,7 +30,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.rules.storage.pool_health import follow_pool
@@ -103,7 +103,9 @@ def busy(node: int, number: int, vcpus: int, level: float = 1.0, **changes: Any)
 )
 def test_state_of_a_node(changes: dict[str, Any], rating: Rating, words: str) -> None:
     (found,) = about(change_nodes(cluster_of(), NODE2, **changes), Aspect.NODE_STATE)
-    assert found == Statement(Aspect.NODE_STATE, rating, f"NODE2 {words}", found.sentence, subject="NODE2", node=NODE2)
+    assert found == Statement(
+        Aspect.NODE_STATE, rating, f"NODE2 {words}", found.sentence, forecast="", subject="NODE2", node=NODE2
+    )
     assert found.sentence.startswith(f"NODE2 {words}.")
 
 
@@ -186,7 +188,9 @@ def test_quorum(
 def test_unavailable_vms_have_the_reason_of_the_first(changes: dict[str, Any]) -> None:
     cluster = cluster_of(vm_on(NODE1, 0, state=VmState.OFF), vm_on(NODE1, 1, **changes))
     words = ("1 VM is unavailable", "VM01 is unavailable.", "VM01 will be unavailable.")
-    assert about(cluster, Aspect.UNAVAILABLE) == [Statement(Aspect.UNAVAILABLE, BAD, *words, amount=1)]
+    assert about(cluster, Aspect.UNAVAILABLE) == [
+        Statement(Aspect.UNAVAILABLE, BAD, *words, subject=WHOLE_CLUSTER, amount=1)
+    ]
     change(change(cluster, cluster.vms[1], pending="It waits."), vm_on(NODE1, 2, **changes))
     (found,) = about(cluster, Aspect.UNAVAILABLE)
     assert (found.title, found.sentence) == ("2 VMs are unavailable", "VM01 and VM02 are unavailable. It waits.")
@@ -198,7 +202,7 @@ def test_clients_are_lost_by_a_restart_or_when_a_migration_says_so() -> None:
     failovers = [task_of(vm, TaskKind.FAILOVER, NODE1, NODE2) for vm in (9, 0, 1, 2, 2)]
     words = ("Clients of VM01 and VM02 were interrupted.", "Clients of VM01 and VM02 will be interrupted.")
     assert lost_clients(cluster, failovers) == (
-        Statement(Aspect.CLIENTS, WARNING, "Clients are affected", *words, amount=2),
+        Statement(Aspect.CLIENTS, WARNING, "Clients are affected", *words, subject=WHOLE_CLUSTER, amount=2),
     )
     smooth = MigrationResult(1.0, 1, 0.1, 1, True)
     results = (None, smooth, replace(smooth, connections_lost=1), replace(smooth, streams_stalled=1))
@@ -287,7 +291,7 @@ def test_link_that_is_down_cuts_off_the_running_vms_that_use_it() -> None:
 def test_partition(changes: dict[str, Any], more: str) -> None:
     cluster, title = cluster_of(), "The network Clients is partitioned"
     assert about(change(cluster, cluster.networks[CLIENTS], **changes), Aspect.NETWORK) == [
-        Statement(Aspect.NETWORK, WARNING, title, f"{title}.{more}", subject="Clients")
+        Statement(Aspect.NETWORK, WARNING, title, f"{title}.{more}", forecast="", subject="Clients")
     ]
 
 
@@ -298,7 +302,7 @@ def with_growing_disk() -> Cluster:
 def storage(
     rating: Rating, title: str, subject: str, then: str = "No VM is known to be stored there.", **more: int
 ) -> Statement:
-    return Statement(Aspect.STORAGE, rating, title, f"{title}. {then}", subject=subject, **more)
+    return Statement(Aspect.STORAGE, rating, title, f"{title}. {then}", forecast="", subject=subject, **more)
 
 
 def test_failures_of_a_path_a_lun_and_a_san() -> None:
@@ -420,12 +424,12 @@ def test_weak_and_retired_drives() -> None:
     title = "Drive 3 of NODE2 reports Wear"
     sentence = f"{title}. If it fails, the volumes are degraded until it's rebuilt, and no node can be drained."
     assert about(change_drives(pool(), (NODE2, 3), warning="Wear"), Aspect.POOL_DRIVES) == [
-        Statement(Aspect.POOL_DRIVES, BAD, title, sentence, subject="drive 3 of NODE2", node=NODE2)
+        Statement(Aspect.POOL_DRIVES, BAD, title, sentence, forecast="", subject="drive 3 of NODE2", node=NODE2)
     ]
     cluster, title = change_drives(pool(), (NODE2, 3), state=DriveState.RETIRED), "Drive 3 of NODE2 has failed"
     sentence = f"{title}. All volumes are healthy, but the pool has less room."
     assert about(cluster, Aspect.POOL_DRIVES) == [
-        Statement(Aspect.POOL_DRIVES, WARNING, title, sentence, subject="drive 3 of NODE2", node=NODE2)
+        Statement(Aspect.POOL_DRIVES, WARNING, title, sentence, forecast="", subject="drive 3 of NODE2", node=NODE2)
     ]
     both = about(change_drives(cluster, (NODE3, 1), state=DriveState.RETIRED), Aspect.POOL_DRIVES)
     assert [statement.title for statement in both] == [title, "Drive 1 of NODE3 has failed"]
@@ -472,7 +476,9 @@ def test_reserve_is_for_the_drives_that_are_lost_and_one_more() -> None:
 )
 def test_what_a_healthy_pool_can_lose(nodes: int, resiliency: Resiliency | None, most: str, limit: str) -> None:
     sentence = f"All volumes of the pool stay online if {limit}."
-    found = Statement(Aspect.POOL_FAILURES, GOOD, f"Volumes can lose {most}", sentence)
+    found = Statement(
+        Aspect.POOL_FAILURES, GOOD, f"Volumes can lose {most}", sentence, forecast="", subject=WHOLE_CLUSTER
+    )
     assert about(filled(pool(nodes, resiliency), 0.97), Aspect.POOL_FAILURES) == [found]
     with_room = replace(found, sentence=f"{sentence} The pool has room to rebuild a drive.")
     assert about(pool(nodes, resiliency), Aspect.POOL_FAILURES) == [with_room]
@@ -481,11 +487,26 @@ def test_what_a_healthy_pool_can_lose(nodes: int, resiliency: Resiliency | None,
 def test_failure_that_takes_volumes_offline_is_named() -> None:
     tenses = (f"Volume1 and Volume2 {verb} offline if drive 1 of NODE3 fails." for verb in ("go", "will go"))
     assert about(pool(5, down=2), Aspect.POOL_FAILURES) == [
-        Statement(Aspect.POOL_FAILURES, WARNING, "Losing a drive takes volumes offline", *tenses, amount=2)
+        Statement(
+            Aspect.POOL_FAILURES,
+            WARNING,
+            "Losing a drive takes volumes offline",
+            *tenses,
+            subject=WHOLE_CLUSTER,
+            amount=2,
+        )
     ]
     sentence = "Volume1 and Volume2 go offline if NODE2 fails."
     assert about(pool(3, down=1), Aspect.POOL_FAILURES) == [
-        Statement(Aspect.POOL_FAILURES, WARNING, "Losing a node takes volumes offline", sentence, amount=2)
+        Statement(
+            Aspect.POOL_FAILURES,
+            WARNING,
+            "Losing a node takes volumes offline",
+            sentence,
+            forecast="",
+            subject=WHOLE_CLUSTER,
+            amount=2,
+        )
     ]
     (found,) = about(change_pool_volume(pool(), 1, is_unprotected=True), Aspect.POOL_FAILURES)
     assert found.sentence == "Volume2 goes offline if drive 1 of NODE1 fails, because it has no copies on other nodes."
@@ -504,7 +525,9 @@ def test_nothing_good_is_said_of_a_pool_that_is_offline_or_assumed_or_without_qu
     for cluster in (pool(3, down=2), partly, assumed, no_quorum):
         assert about(cluster, Aspect.POOL_FAILURES) == []
     doubt = assumed.pool_doubt
-    assert about(assumed, Aspect.POOL) == [Statement(Aspect.POOL, WARNING, "Storage pool is assumed", doubt, doubt)]
+    assert about(assumed, Aspect.POOL) == [
+        Statement(Aspect.POOL, WARNING, "Storage pool is assumed", doubt, doubt, subject=WHOLE_CLUSTER)
+    ]
     assert "Storage Spaces Direct" not in assess(assumed, failures=False).not_checked
     unread = change(cluster_of(), cluster_of().sans[0], is_pool=True)
     assert titles(about(unread, Aspect.POOL)) == ["Storage pool isn't checked"]
@@ -560,7 +583,9 @@ def test_survivor_above_its_limit_is_a_warning() -> None:
         f"If NODE1 fails, its VMs restart, but {load}",
         f"The cluster will sustain a node failure, but if NODE1 fails, {load}",
     )
-    expected = Statement(Aspect.N_MINUS_1, WARNING, "Overloaded if a node fails", *tenses, amount=15 / 16 / 4)
+    expected = Statement(
+        Aspect.N_MINUS_1, WARNING, "Overloaded if a node fails", *tenses, subject=WHOLE_CLUSTER, amount=15 / 16 / 4
+    )
     assert (assess(cluster).n_minus_1, about(cluster, Aspect.N_MINUS_1)) == ("yes", [expected])
     change(cluster, cluster.load_watch, processors_limit=15 / 16)
     assert titles(about(cluster, Aspect.N_MINUS_1)) == ["Any one node can fail"]

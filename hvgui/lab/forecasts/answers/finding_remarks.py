@@ -13,7 +13,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, UnsimulatedFault, extended, judged, said_once
 from hvgui.cluster.results.harm import Harm, HarmKind
-from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, clients_sentences
+from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, clients_sentences, subject_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.verdict import FailureVerdict
@@ -72,10 +72,8 @@ def risks_beyond_lab(harm: Harm) -> list[Remark]:
     possible = harm.with_vms(entry for entry in harm.vms if entry.kind is HarmKind.POSSIBLE_BLACKOUT)
     if not possible.vms:
         return harm.risks
-    return [
-        *harm.risks,
-        Remark(Rating.WARNING, clients_sentences(possible, is_real=True, when=" on the real cluster"), CLIENTS_NOTICE),
-    ]
+    text = clients_sentences(possible, is_real=True, when=" on the real cluster")
+    return [*harm.risks, Remark(Rating.WARNING, text, CLIENTS_NOTICE, subject_of(possible.vms))]
 
 
 def risks_of_rehearsed_moves(cluster: Cluster, tasks: Iterable[Task]) -> list[Remark]:

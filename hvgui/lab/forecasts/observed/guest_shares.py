@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.afterward import MarginKey, ObservedAnswer, StandingQuestion
+from hvgui.cluster.results.afterward import MarginKey, StandingQuestion, StarvedAnswer
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.peak_loads import is_load_guessed, processor_load, storage_loads
@@ -55,7 +55,7 @@ def may_starve(world: World) -> bool:
 
 def find_starved(
     with_job: World, without_job: World, is_blamed: Callable[[VmId], bool], is_late: Callable[[], bool]
-) -> Iterator[ObservedAnswer]:
+) -> Iterator[StarvedAnswer]:
     """Yield an answer for each resource of which a guest gets clearly less. Neither simulation is changed."""
     cluster = with_job.cluster
     usual_supplies = _mean_supplies(without_job, is_late)
@@ -73,10 +73,10 @@ def find_starved(
             yield _as_note(_as_warning(code, starved, shares, usual_shares), shares.item(starved[0].id))
 
 
-def starved_again(answer: ObservedAnswer, world: World) -> ObservedAnswer | None:
+def starved_again(answer: StarvedAnswer, world: World) -> StarvedAnswer | None:
     """Return the warning on the guests that still starve. None: it's cured."""
     shares = _mean_supplies(world, lambda: False)[answer.code].shares
-    usual_shares = dict(zip(answer.vms, (share for _, share in answer.earlier), strict=True))
+    usual_shares = dict(zip(answer.vms, answer.usual_shares, strict=True))
     present = (vm for vm in answer.vms if vm in world.cluster.vms)
     starved = [vm for vm in present if shares[vm] < min(_ENOUGH_SHARE, usual_shares[vm] - _CLEARLY_LESS)]
     if not starved:
@@ -133,7 +133,7 @@ def _rests_on_guess(cluster: Cluster, code: str, vm: VirtualMachine) -> bool:
 
 def _as_warning(
     code: str, vms: Sequence[VirtualMachine], shares: Column, usual_shares: dict[VmId, float]
-) -> ObservedAnswer:
+) -> StarvedAnswer:
     worst = vms[0]
     share = f"{format_percent(shares.item(worst.id))} of {_NOUNS[code]} that it needs."
     others = f" The same goes for {count_of(len(vms) - 1, 'other VM')}." if len(vms) > 1 else ""
@@ -143,14 +143,14 @@ def _as_warning(
     margins = [MarginKey(StandingQuestion.STORAGE)]
     if code == LESS_PROCESSOR_TIME:
         margins = [MarginKey(StandingQuestion.PROCESSORS, node) for node in dict.fromkeys(vm.owner for vm in vms)]
-    return ObservedAnswer(
+    return StarvedAnswer(
         StandingQuestion.OTHER,
         Rating.WARNING,
         f"{worst.name} is slowed down",
         f"{worst.name} would get only {share} {usual}".rstrip() + others,
         f"{worst.name} gets only {share}{others}",
         vms=tuple(vm.id for vm in vms),
-        earlier=tuple((vm.id, usual_shares[vm.id]) for vm in vms),
+        usual_shares=tuple(usual_shares[vm.id] for vm in vms),
         subject=worst.name,
         observed_code=code,
         margins=tuple(margins),
@@ -158,7 +158,7 @@ def _as_warning(
     )
 
 
-def _as_note(warning: ObservedAnswer, share: float) -> ObservedAnswer:
+def _as_note(warning: StarvedAnswer, share: float) -> StarvedAnswer:
     amount = f"{format_percent(share)} of {_NOUNS[warning.code]} that it needs"
     text = f"{warning.subject} may get only {amount}. That rests on an assumed load or speed."
     return replace(warning, rating=NEUTRAL, forecast=text, sentence=text, margins=())

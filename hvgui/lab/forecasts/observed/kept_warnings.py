@@ -15,7 +15,6 @@ from hvgui.requests.checks.memory.memory_shortage import DEMAND_ABOVE_LIMIT, fin
 from hvgui.requests.core.problems import CAN_FILL
 
 _OVERCOMMITTED = "overcommitted"
-KEPT_CODES = (_OVERCOMMITTED, DEMAND_ABOVE_LIMIT)
 
 
 def find_kept_warnings(

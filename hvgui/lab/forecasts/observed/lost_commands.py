@@ -92,7 +92,7 @@ def _as_warning(code: str, cluster: Cluster, vms: Sequence[VmId], refusal: Probl
         f"{forecast} {refusal.message}",
         f"{sentence} {refusal.message}",
         vms=tuple(vms),
-        subject=cluster.vms[vms[0]].name,
+        subject=names,
         observed_code=code,
         foretold_as=(refusal.code, *_FORETELLING_CODES[code]),
     )

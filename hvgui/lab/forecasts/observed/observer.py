@@ -8,7 +8,13 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import answers_of_state
 from hvgui.cluster.records.nodes import DrainState
-from hvgui.cluster.results.afterward import SPOILS_EARLIER_WORK, AfterwardAnswer, ObservedAnswer
+from hvgui.cluster.results.afterward import (
+    AfterwardAnswer,
+    FindingAnswer,
+    ObservedAnswer,
+    SpoiledWorkAnswer,
+    StarvedAnswer,
+)
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB
 from hvgui.cluster.results.severity import Urgency
@@ -18,7 +24,7 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.observed.fullest_moment import FullMoment
-from hvgui.lab.forecasts.observed.guest_shares import SHARE_CODES, find_starved, may_starve, starved_again
+from hvgui.lab.forecasts.observed.guest_shares import find_starved, may_starve, starved_again
 from hvgui.lab.forecasts.observed.health_changes import (
     Findings,
     answer_on_finding,
@@ -29,7 +35,7 @@ from hvgui.lab.forecasts.observed.health_changes import (
     margins_of,
     quick_findings,
 )
-from hvgui.lab.forecasts.observed.kept_warnings import KEPT_CODES, find_kept_warnings, kept_warning_again
+from hvgui.lab.forecasts.observed.kept_warnings import find_kept_warnings, kept_warning_again
 from hvgui.lab.forecasts.observed.lost_commands import COMMAND_CODES, find_lost_commands, lost_command_again
 from hvgui.lab.forecasts.observed.spoiled_work import spoiled_work_again
 from hvgui.lab.forecasts.trial.harm_watch import UnwatchedRecorder
@@ -68,10 +74,11 @@ class Observer:
 
     def find_in_records(self, warnings: Sequence[Remark], moments: Iterable[FullMoment]) -> list[ObservedAnswer]:
         """Return what the records show. `warnings`: those of the job's checks and of its assessment."""
-        answers = list(self._find_lasting_findings(warnings))
+        findings = list(self._find_lasting_findings(warnings))
         for moment in moments:
-            told = {answer.subject for answer in answers}
-            answers += (answer for answer in self._find_passing_findings(moment) if answer.subject not in told)
+            told = {answer.finding_key for answer in findings}
+            findings += (answer for answer in self._find_passing_findings(moment) if answer.finding_key not in told)
+        answers: list[ObservedAnswer] = [*findings]
         own_vms = [self._after.vms[vm] for vm in sorted(self._own_vms) if vm in self._after.vms]
         told_places = {margin.place for answer in answers if answer.sentence for margin in answer.margins}
         kept = find_kept_warnings(self._after, warnings, own_vms)
@@ -91,7 +98,7 @@ class Observer:
 
     # Health's findings
 
-    def _find_lasting_findings(self, warnings: Sequence[Remark]) -> Iterator[ObservedAnswer]:
+    def _find_lasting_findings(self, warnings: Sequence[Remark]) -> Iterator[FindingAnswer]:
         time_ns = self._sides.with_job.now_ns
         now = quick_findings(self._after, time_ns, self._sides.verdicts_with_job)
         suspects = [finding for finding in now.values() if is_warning(finding)]
@@ -110,7 +117,7 @@ class Observer:
             if key in later and is_warning(later[key]):
                 yield answer_on_finding(self._after, now[key], predecessor)
 
-    def _find_passing_findings(self, moment: FullMoment) -> Iterator[ObservedAnswer]:
+    def _find_passing_findings(self, moment: FullMoment) -> Iterator[FindingAnswer]:
         """Redundancy that is only lost for the time of a job is no harm."""
         now = quick_findings(moment.cluster, moment.time_ns)
         suspects = [finding for finding in now.values() if is_warning(finding) and finding.urgency <= Urgency.SOON]
@@ -185,12 +192,12 @@ def observe_again(answers: Sequence[AfterwardAnswer], world: World) -> tuple[Aft
 
 
 def _warning_again(answer: ObservedAnswer, world: World, findings: Callable[[], Findings]) -> ObservedAnswer | None:
-    if answer.code in SHARE_CODES:
+    if isinstance(answer, FindingAnswer):
+        return finding_again(answer, world.cluster, findings())
+    if isinstance(answer, StarvedAnswer):
         return starved_again(answer, world)
+    if isinstance(answer, SpoiledWorkAnswer):
+        return spoiled_work_again(answer, world.cluster)
     if answer.code in COMMAND_CODES:
         return lost_command_again(answer, world.cluster)
-    if answer.code in KEPT_CODES:
-        return kept_warning_again(answer, world.cluster)
-    if answer.code == SPOILS_EARLIER_WORK:
-        return spoiled_work_again(answer, world.cluster)
-    return finding_again(answer, world.cluster, findings())
+    return kept_warning_again(answer, world.cluster)

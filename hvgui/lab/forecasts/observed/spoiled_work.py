@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
-from hvgui.cluster.results.afterward import SPOILS_EARLIER_WORK, ObservedAnswer, StandingQuestion
+from hvgui.cluster.results.afterward import SPOILS_EARLIER_WORK, SpoiledWorkAnswer, StandingQuestion
 from hvgui.cluster.results.brief import as_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.requests.core.request import vm_name
@@ -15,7 +15,7 @@ from hvgui.requests.core.request import vm_name
 _DRAIN = "drain-node"
 
 
-def find_spoiled_work(before: Cluster, failures: Sequence[Task | Operation]) -> Iterator[ObservedAnswer]:
+def find_spoiled_work(before: Cluster, failures: Sequence[Task | Operation]) -> Iterator[SpoiledWorkAnswer]:
     """Yield one warning on these failures. An operation, such as a drain, speaks for its tasks."""
     if not failures:
         return
@@ -24,25 +24,24 @@ def find_spoiled_work(before: Cluster, failures: Sequence[Task | Operation]) -> 
     is_drain = isinstance(failure, Operation) and failure.request == _DRAIN
     work = f"The drain of {subject}" if is_drain else f"Earlier work on {subject}"
     reason = as_sentence(failure.message)
-    yield ObservedAnswer(
+    yield SpoiledWorkAnswer(
         StandingQuestion.OTHER,
         Rating.WARNING,
         f"{work} fails",
         f"{work} would fail because of this job. {reason}",
         f"{work} fails because of this job. {reason}",
         node=failure.node if isinstance(failure, Operation) and is_drain else None,
-        earlier=((failure.id, 0.0),),
+        work=failure.id,
         subject=subject,
         observed_code=SPOILS_EARLIER_WORK,
     )
 
 
-def spoiled_work_again(answer: ObservedAnswer, cluster: Cluster) -> ObservedAnswer | None:
+def spoiled_work_again(answer: SpoiledWorkAnswer, cluster: Cluster) -> SpoiledWorkAnswer | None:
     """Return None once the work has succeeded after all, or a drain has been repeated or given up."""
     if answer.node is not None:
         node = cluster.nodes.get(answer.node)
         is_open = node is not None and node.drain in (DrainState.IN_PROGRESS, DrainState.FAILED)
         return answer if is_open else None
-    ((work_id, _),) = answer.earlier
-    ended = (work for work in cluster.operations.ended if work.id == work_id)
+    ended = (work for work in cluster.operations.ended if work.id == answer.work)
     return None if any(work.state is TaskState.SUCCEEDED for work in ended) else answer

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import rated
@@ -121,7 +121,9 @@ def test_plan_that_costs_n_minus_1_capacity_leads_with_that(office_bridge: Bridg
 def test_missing_capacity_says_whether_the_plan_costs_it(office_bridge: Bridge, was_covered: bool) -> None:
     plan = plan_over(office_bridge.cluster)
     first = replace(plan.nodes[0], covered_before=was_covered, covered_after=False)
-    statement = Statement(Aspect.N_MINUS_1, Rating.BAD, "No N-1", "VM stays offline.", "Then VM stays offline.")
+    statement = Statement(
+        Aspect.N_MINUS_1, Rating.BAD, "No N-1", "VM stays offline.", "Then VM stays offline.", subject=WHOLE_CLUSTER
+    )
     plan = replace(plan, nodes=(first, *plan.nodes[1:]), assessment=Assessment((statement,), "no"))
     brief = plan_brief(office_bridge.cluster, plan)
     assert brief.rating is (Rating.WARNING if was_covered else Rating.GOOD)

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority, UnreadMemory
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, varied
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
@@ -73,8 +73,11 @@ def test_sentence_has_the_rating_of_its_worst_remark_but_not_of_a_note() -> None
 
 
 def test_many_overloads_do_not_hide_a_broken_rule() -> None:
-    overloads = [Statement(Aspect.MEMORY, Rating.WARNING, "", "", amount=share) for share in (1, 3, 2)]
-    rule = Statement(Aspect.RULES, Rating.WARNING, "", "")
+    overloads = [
+        Statement(Aspect.MEMORY, Rating.WARNING, "", "", forecast="", subject=WHOLE_CLUSTER, amount=share)
+        for share in (1, 3, 2)
+    ]
+    rule = Statement(Aspect.RULES, Rating.WARNING, "", "", forecast="", subject=WHOLE_CLUSTER)
     assert varied((*overloads, rule)) == [overloads[1], rule, overloads[2], overloads[0]]
 
 
