@@ -259,7 +259,8 @@ def add_lasting_warnings(result: Brief, warnings: Iterable[Remark]) -> Brief:
     if not remarks or not remarks[0].rating.is_trouble or remarks[0].rating.rank <= result.rating.rank:
         return extended(replace(result, remarks=remarks))
     worst, *others = remarks
-    outcome = f"{worst.text} {result.outcome}".strip()
+    is_told = worst.repeats(result.lead)  # It only lacked its color.
+    outcome = result.outcome if is_told else f"{worst.text} {result.outcome}".strip()
     result = replace(result, rating=worst.rating, code=worst.code, subject=worst.subject)
     return replace(result, outcome=outcome, remarks=tuple(others))
 
@@ -311,6 +312,26 @@ def said_once(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
     return tuple(distinct)
 
 
+def joined(remarks: Iterable[Remark]) -> list[Remark]:
+    """Return the remarks of one source with a line for each code and subject, so that none hides another.
+
+    Two disks of a VM can have the same fault, and their line then has the sentences of both.
+    """
+    lines: dict[object, Remark] = {}
+    for remark in remarks:
+        identity = remark.key if remark.code and remark.subject else remark
+        lines[identity] = _in_one_line(lines[identity], remark) if identity in lines else remark
+    return list(lines.values())
+
+
+def _in_one_line(earlier: Remark, later: Remark) -> Remark:
+    graver = max(later, earlier, key=lambda remark: remark.rating.rank)
+    if later.margin is not None and later.margin == earlier.margin:
+        return graver  # Both measure the same margin, and the later figure includes the earlier request.
+    sentences = dict.fromkeys((*sentences_of(as_sentence(earlier.text)), *sentences_of(as_sentence(later.text))))
+    return replace(graver, text=" ".join(sentences))
+
+
 def varied(statements: Iterable[Statement]) -> list[Statement]:
     """Return the statements with the worst of each aspect before the second worst of any.
 
@@ -328,7 +349,7 @@ def varied(statements: Iterable[Statement]) -> list[Statement]:
 def forecast_remarks(worse: Assessment) -> list[Remark]:
     """Return the problems that a change causes, in the future tense."""
     troubles = varied(worse.troubles)
-    return [remark_on(trouble, trouble.forecast or trouble.sentence) for trouble in troubles]
+    return joined(remark_on(trouble, trouble.forecast or trouble.sentence) for trouble in troubles)
 
 
 def remark_on(statement: Statement, text: str) -> Remark:

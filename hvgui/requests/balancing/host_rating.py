@@ -26,6 +26,7 @@ from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import ANTI_AFFINITY
 from hvgui.cluster.results.verdict import Answer, StatedVerdict
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
@@ -44,6 +45,7 @@ from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.memory.numa_checks import NUMA, numa_problems
 from hvgui.requests.checks.memory.shared_memory import would_be_short
+from hvgui.requests.checks.migration.host_rules import find_avoided
 from hvgui.requests.checks.vms.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.vms.start_checks import max_vcpus
 from hvgui.requests.core.guesses import NotKnown
@@ -385,15 +387,9 @@ class HostRatings:
         # Drawbacks that cost stars, and add to the explanation.
         stars = stars_of(scarcest.share, self.policy)
         explanation = _headroom_text(lefts)
-        if hosts_anti_affined(cluster, replace(machine, owner=node), node):
+        if avoided := find_avoided(cluster, replace(machine, owner=node), node):
             stars -= APART_STARS
-            text = f"{machine.name} should be on a different node than a virtual machine on {cluster.nodes[node].name}."
-            problems = (
-                *problems,
-                warning(
-                    "kept-apart", text, "Select a node without a common anti-affinity class.", subject=machine.name
-                ),
-            )
+            problems = _with_apart_warning(problems, machine.name, node_name(cluster, node), avoided)
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
         node_failure, changed = self._failures_with(machine, node, leaves=leaves)
         uncovered = tuple(failing for failing, answer in changed.items() if answer == "no")
@@ -576,11 +572,9 @@ class HostRatings:
                 "Select another node, or replace its processors.", on_host="Replace its processors."
             )
             problems.append(warning("no-virtualisation", text, remedy, subject=node.name))
-        if hosts_anti_affined(self._cluster, replace(machine, id=_NO_VM), node.id):
+        if avoided := find_avoided(self._cluster, replace(machine, id=_NO_VM), node.id):
             text = f"{node.name} hosts a virtual machine with the same anti-affinity class."
-            problems.append(
-                warning("anti-affinity", text, "Select another node to keep them apart.", subject=node.name)
-            )
+            problems.append(warning(ANTI_AFFINITY, text, "Select another node to keep them apart.", subject=avoided))
         return problems
 
 
@@ -700,11 +694,20 @@ def stars_of(left: float, policy: Policy) -> float:
     return min(5.0, max(MIN_STARS, round((1.0 - left + HEADROOM) * 10) / 2))
 
 
+def _with_apart_warning(problems: tuple[Problem, ...], vm: str, node: str, avoided: str) -> tuple[Problem, ...]:
+    """Return a request's problems with a warning on the `avoided` class or rule, unless its check has one."""
+    if any((problem.code, problem.subject) == (ANTI_AFFINITY, avoided) for problem in problems):
+        return problems
+    text = f"{vm} should be on a different node than a virtual machine on {node}."
+    remedy = "Select a node without a common anti-affinity class."
+    return (*problems, warning(ANTI_AFFINITY, text, remedy, subject=avoided))
+
+
 def _with_drawbacks(target: Target, drawbacks: Drawbacks) -> Target:
     """Return the target with its drawbacks. One that the rating hasn't counted yet costs stars, and is explained."""
     if drawbacks.has_bad_record and target.stars > MIN_STARS:
         return replace(target, drawbacks=drawbacks, stars=BAD_RECORD_STARS, explanation=drawbacks.text)
-    is_counted = any(problem.code == "kept-apart" for problem in target.problems)
+    is_counted = any(problem.code == ANTI_AFFINITY for problem in target.problems)
     if is_counted or not drawbacks.text:
         return replace(target, drawbacks=drawbacks)
     lost_stars = SITE_STARS

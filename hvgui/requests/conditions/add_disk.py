@@ -85,7 +85,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
             "The volume has space for the disk and its growth",
             Handling.REFUSES,
             "Select another volume, or extend this one.",
-            codes=("no-room", "nearly-full", "volume-full", FILLS_VOLUME, "overcommitted"),
+            codes=("no-room", "little-room", "volume-full", FILLS_VOLUME, "overcommitted"),
             applies=_creates_files,
             fix=fixes.find_space,
         ),

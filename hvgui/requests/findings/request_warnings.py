@@ -120,12 +120,19 @@ def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Pro
         return without_unfounded(cluster, request, unless_guessed(cluster, problems, request.check))
     effects = tuple(request.effects(cluster))
     if found := warnings_of(endangering(cluster, effects)):
-        codes = {problem.code for problem in problems}
-        problems = tuple(_with_logged_cause(problem, found, effects) for problem in problems)
-        warnings = [warning.problem for warning in found]
-        new_warnings = [warning for warning in warnings if codes.isdisjoint(CHECK_OF_KIND[warning.code].told_as)]
-        problems = tuple(dict.fromkeys((*new_warnings, *problems)))
+        untold = [warning for warning in found if not all(_is_told(finding, problems) for finding in warning.findings)]
+        with_causes = [_with_logged_cause(problem, found, effects) for problem in problems]
+        problems = tuple(dict.fromkeys((*(warning.problem for warning in untold), *with_causes)))
     return (*problems, *unknown_warnings(cluster, effects, needs_of_request(cluster, request), problems))
+
+
+def _is_told(finding: HealthFinding, problems: Iterable[Problem]) -> bool:
+    """Return whether a request's own check says the same. What it says of one place says nothing of another volume."""
+    codes = CHECK_OF_KIND[kind_in_table(finding.key)].told_as
+    alike = (problem for problem in problems if problem.code in codes)
+    if finding.objects and finding.objects[0].kind == "volume":
+        return any(problem.margin is None or problem.subject == finding.subject for problem in alike)
+    return any(alike)
 
 
 def _with_logged_cause(problem: Problem, found: Sequence[FindingWarning], effects: Sequence[Effect]) -> Problem:

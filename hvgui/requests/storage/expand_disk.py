@@ -181,7 +181,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             return
         option = volume_option(cluster, place, needed_bytes)
         if option.concern:
-            yield option.concern_as_warning("nearly-full", remedy)
+            yield option.concern_as_warning(remedy)
         yield from unread_growth_warnings(cluster, (disk,), needed_bytes)
         added_growth_bytes = self.new_bytes - disk.size_bytes - needed_bytes
         ahead_bytes = growth_ahead(cluster, place) + added_growth_bytes

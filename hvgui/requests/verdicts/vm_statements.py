@@ -9,7 +9,7 @@ from hvgui.cluster.records.failover import AffinityRule
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
+from hvgui.cluster.results.assessment import ANTI_AFFINITY, WHOLE_CLUSTER, Aspect, Statement
 from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import harm_of_moves
@@ -17,6 +17,7 @@ from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
+from hvgui.requests.checks.migration.host_rules import class_subject, rule_subject
 from hvgui.requests.checks.storage.storage_checks import full_place
 from hvgui.requests.core.problems import member_names, vm_names
 from hvgui.requests.core.request import node_name
@@ -115,8 +116,8 @@ def _broken_class_statements(cluster: Cluster) -> Iterator[Statement]:
             f"{names} share a node",
             f"{names} run {where}.",
             f"{names} will run {where}.",
-            subject=f"class {name}",
-            code="class-broken",
+            subject=class_subject(name),
+            code=ANTI_AFFINITY,
             amount=len(sharing) - len(groups),
             node=node,
             vms=sharing,
@@ -154,8 +155,8 @@ def _broken_rule_statements(cluster: Cluster, rule: AffinityRule) -> Iterator[St
         f"The rule {rule.name} is broken",
         f"{members} are {where}, against the affinity rule {rule.name}.",
         f"{members} will be {where}, against the affinity rule {rule.name}.",
-        subject=f"rule {rule.name}",
-        code="rule-broken",
+        subject=rule_subject(rule.name),
+        code=ANTI_AFFINITY,
         rule=rule.name,
         amount=len(vms),
         node=vms[0].owner,

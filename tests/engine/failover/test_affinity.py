@@ -175,7 +175,7 @@ def test_one_move_can_break_a_rule(move: type[LiveMigrate]) -> None:
     assert [problem.remedy for problem in refused] == ["Select another node, or ignore affinity rules for this move."]
     broken = move(VM, NODE2, ignore_affinity_rules=True)
     found = broken.check(one.world.cluster)
-    assert [(problem.code, problem.severity) for problem in found] == [("affinity-ignored", Severity.WARNING)]
+    assert [(problem.code, problem.severity) for problem in found] == [("anti-affinity", Severity.WARNING)]
     assert "-IgnoreAffinityRule" in broken.statements(one.world.cluster)
     one.ask(broken)
     settle(one)

@@ -29,7 +29,7 @@ _RESOURCES_OF_CODES = {
     **dict.fromkeys(
         ("unmet-demand", "demand-above-limit", "node-is-full", "node-is-too-small"), StandingQuestion.MEMORY
     ),
-    **dict.fromkeys(("nearly-full", "little-room", "overcommitted", "fills-volume"), StandingQuestion.SPACE),
+    **dict.fromkeys(("little-room", "overcommitted", "fills-volume"), StandingQuestion.SPACE),
     **{question.value: question for question in StandingQuestion},
 }
 _MAX_FIGURES = 3

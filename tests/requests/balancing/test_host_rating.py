@@ -100,7 +100,7 @@ def test_node_with_a_vm_of_the_same_class_is_second_choice() -> None:
     )
     rated = rate_targets(Cluster(small_record(vms, nodes=3)), VmId(0))
     assert [one.node for one in rated] == [2, 1]
-    assert "kept-apart" in {problem.code for problem in rated[1].problems}
+    assert "anti-affinity" in {problem.code for problem in rated[1].problems}
     assert rated[1].is_suitable
 
 
@@ -190,7 +190,7 @@ def test_stars_follow_the_scarcest_resource_and_deductions_are_explained(seed: i
         assert target.lefts[0].share == scarcest.share
         assert target.resource == target.lefts[0].resource.value
         taken = stars_of(scarcest.share, policy) - target.stars
-        apart = "kept-apart" in {problem.code for problem in target.problems}
+        apart = "anti-affinity" in {problem.code for problem in target.problems}
         assert taken == 0.0 or apart or target.uncovered or target.stars == MIN_STARS
         assert not (target.uncovered and target.stars > 4.0)
 

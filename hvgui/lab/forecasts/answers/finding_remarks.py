@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterable
 from itertools import takewhile
 
@@ -11,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Brief, Remark, UnsimulatedFault, extended, judged, said_once
+from hvgui.cluster.results.brief import Brief, Remark, UnsimulatedFault, extended, joined, judged, said_once
 from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, clients_sentences, subject_of
 from hvgui.cluster.results.rating import Rating
@@ -69,11 +68,13 @@ def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:
 
 def risks_beyond_lab(harm: Harm) -> list[Remark]:
     """Return what a success in an imported lab doesn't settle: the slow end of a blackout, and the known faults."""
+    # As in the forecast, a risk is only red if the job can't succeed on the real cluster.
+    risks = [risk if risk == harm.script_refusal else replace(risk, rating=Rating.WARNING) for risk in harm.risks]
     possible = harm.with_vms(entry for entry in harm.vms if entry.kind is HarmKind.POSSIBLE_BLACKOUT)
     if not possible.vms:
-        return harm.risks
+        return risks
     text = clients_sentences(possible, is_real=True, when=" on the real cluster")
-    return [*harm.risks, Remark(Rating.WARNING, text, CLIENTS_NOTICE, subject_of(possible.vms))]
+    return [*risks, Remark(Rating.WARNING, text, CLIENTS_NOTICE, subject_of(possible.vms))]
 
 
 def risks_of_rehearsed_moves(cluster: Cluster, tasks: Iterable[Task]) -> list[Remark]:
@@ -97,8 +98,10 @@ def risks_of_rehearsed_moves(cluster: Cluster, tasks: Iterable[Task]) -> list[Re
 
 
 def faults_among(problems: Iterable[Problem]) -> tuple[Remark, ...]:
-    """Return the warnings that come from Health's findings, or from how a route's real moves went."""
-    faults = (problem for problem in problems if isinstance(problem, KnownFault) or problem.code == BAD_ROUTE)
+    """Return the warnings that only hold for the real cluster: Health's findings, bad routes, and a script's stop."""
+    faults = (
+        problem for problem in problems if isinstance(problem, KnownFault | StopsScript) or problem.code == BAD_ROUTE
+    )
     caveats = caveats_of(faults)
     return tuple(caveat for caveat in caveats if caveat.rating.is_trouble)
 
@@ -126,9 +129,8 @@ def with_caveats(brief: Brief, harm: Harm) -> Brief:
     """Return the answer with the caveats before its other remarks. It's then no better than they are."""
     with_them = extended(replace(brief, remarks=()), harm.caveats)
     # The other remarks don't decide the color, which may be that of a verdict.
-    distinct = said_once((*with_them.remarks, *brief.remarks))
-    all_remarks = sorted(distinct, key=lambda remark: -remark.rating.rank)
-    return replace(with_them, remarks=tuple(all_remarks))
+    all_remarks = sorted((*with_them.remarks, *brief.remarks), key=lambda remark: -remark.rating.rank)
+    return replace(with_them, remarks=said_once(all_remarks)).without(with_them.lead.repeats)
 
 
 def with_rating_of_failure(brief: Brief, harm: Harm, verdict: FailureVerdict) -> Brief:
@@ -141,17 +143,11 @@ def with_rating_of_failure(brief: Brief, harm: Harm, verdict: FailureVerdict) ->
 def caveats_of(problems: Iterable[Problem], notes: Collection[str] = ()) -> tuple[Remark, ...]:
     """Return the problems of a check with their colors. Any warning is a risk, unless its code is among the `notes`."""
     caveats = []
-    counts = Counter[tuple[str, str]]()
     for problem in dict.fromkeys(problems):
         is_unsimulated = isinstance(problem, KnownFault) and CHECK_OF_KIND[problem.code].is_unsimulated
         kind = UnsimulatedFault if is_unsimulated else Remark
-        caveat = kind(_rating_of(problem, notes), str(problem), problem.code, problem.subject, problem.margin)
-        # No warning of a check may hide another, as for two disks with one name.
-        counts[caveat.key] += 1
-        if caveat.subject and counts[caveat.key] > 1:
-            caveat = replace(caveat, subject=f"{caveat.subject} #{counts[caveat.key]}")
-        caveats.append(caveat)
-    return tuple(caveats)
+        caveats.append(kind(_rating_of(problem, notes), str(problem), problem.code, problem.subject, problem.margin))
+    return tuple(joined(caveats))
 
 
 def caveats_of_many_moves(problems: Iterable[Problem], *, stops_nodes: bool = False) -> tuple[Remark, ...]:

@@ -57,7 +57,7 @@ def _warning_on_place(cluster: Cluster, place: StoragePlace) -> ObservedAnswer |
         subject=name,
         observed_code=_OVERCOMMITTED,
         margins=(MarginKey(StandingQuestion.SPACE, place=place),),
-        foretold_as=(CAN_FILL, "nearly-full", "fills-volume"),
+        foretold_as=(CAN_FILL, "little-room", "fills-volume"),
     )
 
 

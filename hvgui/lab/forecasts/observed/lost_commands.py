@@ -29,7 +29,7 @@ _FOR_LACK_OF_ROOM = ("memory", "no-room")
 
 
 def find_lost_commands(before: Cluster, after: Cluster, own_vms: Collection[VmId]) -> Iterator[ObservedAnswer]:
-    """Yield a warning for each command that the job takes from some VMs."""
+    """Yield a warning for each command that the job takes from some VMs, and for each cause of that."""
     kept = [vm for vm in after.vms.values() if vm.id in before.vms and vm.task is None]
     others = (vm for vm in kept if vm.id not in own_vms and _may_be_affected(before.vms[vm.id], vm))
     vms = [*(vm for vm in kept if vm.id in own_vms), *islice(others, _MAX_OTHER_VMS)]
@@ -41,8 +41,9 @@ def find_lost_commands(before: Cluster, after: Cluster, own_vms: Collection[VmId
                 continue
             if _was_possible(code, before, before.vms[vm.id], vm):
                 refusals[vm.id] = refusal
-        if refusals:
-            yield _as_warning(code, after, list(refusals), next(iter(refusals.values())))
+        for cause in dict.fromkeys(refusal.code for refusal in refusals.values()):
+            refused = [vm for vm, refusal in refusals.items() if refusal.code == cause]
+            yield _as_warning(code, after, refused, refusals[refused[0]])
         # What keeps a VM from starting mostly ends its checkpoints too.
         vms = [vm for vm in vms if vm.id not in refusals]
 
@@ -95,4 +96,6 @@ def _as_warning(code: str, cluster: Cluster, vms: Sequence[VmId], refusal: Probl
         subject=names,
         observed_code=code,
         foretold_as=(refusal.code, *_FORETELLING_CODES[code]),
+        # A check may name the disk that is to blame, which says nothing of a second VM.
+        names=tuple(disk.name for disk in cluster.vms[vms[0]].disks) if len(vms) == 1 else (),
     )

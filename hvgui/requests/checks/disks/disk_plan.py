@@ -475,7 +475,7 @@ class DiskPlan:
             if not option.is_known or option.missing_bytes:
                 continue
             if option.concern:
-                yield option.concern_as_warning("nearly-full", "Select another location, or extend this one.")
+                yield option.concern_as_warning("Select another location, or extend this one.")
             disks_here = [disk for disk in self.disks if disk.path and place.holds(cluster, disk)]
             own_growth_bytes = sum(disk.size_bytes - disk.file_bytes for disk in disks_here)
             growth_bytes = own_growth_bytes + growth_ahead(cluster, place)

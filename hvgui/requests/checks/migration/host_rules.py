@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule
@@ -19,6 +20,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemorySettings, MoveType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import runs_version
+from hvgui.cluster.results.assessment import ANTI_AFFINITY
 from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import protected_inner_adapters
@@ -299,7 +301,8 @@ def ignored_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
         return ()
     text = f"On {cluster.nodes[to].name}, {vm.name} breaks the affinity rule {conflict.rule.name}, which"
     text = f"{text} {_conflict_text(cluster, conflict)}."
-    return (warning("affinity-ignored", text, "Migrate it back later, or turn the rule off.", subject=vm.name),)
+    remedy = "Migrate it back later, or turn the rule off."
+    return (warning(ANTI_AFFINITY, text, remedy, subject=rule_subject(conflict.rule.name)),)
 
 
 def soft_rule_warnings(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
@@ -307,7 +310,7 @@ def soft_rule_warnings(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
     for conflict in soft_conflicts(cluster, vm, to)[:1]:
         text = f"On {cluster.nodes[to].name}, {vm.name} breaks the soft affinity rule {conflict.rule.name}, which"
         text = f"{text} {_conflict_text(cluster, conflict)}."
-        yield warning("anti-affinity", text, "Select another node if possible.", subject=vm.name)
+        yield warning(ANTI_AFFINITY, text, "Select another node if possible.", subject=rule_subject(conflict.rule.name))
 
 
 def coordinator_problems(cluster: Cluster, volume: VolumeId, to: NodeId) -> tuple[Problem, ...]:
@@ -342,6 +345,25 @@ def classmates_on(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Iterato
         for other in cluster.vms_of_class(name):
             if other != vm.id and cluster.is_on_or_bound_for(other, node):
                 yield other
+
+
+def class_subject(name: str) -> str:
+    """Return the subject of a warning or a statement on an anti-affinity class."""
+    return f"class {name}"
+
+
+def rule_subject(name: str) -> str:
+    """Return the subject of a warning or a statement on an affinity rule."""
+    return f"rule {name}"
+
+
+def find_avoided(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> str:
+    """Return the subject of the first class or soft rule that a VM would break on a node. Empty: there is none."""
+    for name in vm.anti_affinity:
+        if next(classmates_on(cluster, replace(vm, anti_affinity=(name,)), node), None) is not None:
+            return class_subject(name)
+    conflicts = soft_conflicts(cluster, vm, node) if cluster.affinity.rules else ()
+    return rule_subject(conflicts[0].rule.name) if conflicts else ""
 
 
 def kept_apart(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[VmId, ...]:

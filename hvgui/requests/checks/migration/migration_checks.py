@@ -19,6 +19,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine, VmState, needed_folders
 from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.results.assessment import ANTI_AFFINITY
 from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.live_migration import (
@@ -58,6 +59,7 @@ from hvgui.requests.checks.memory.surplus_warnings import surplus_warning
 from hvgui.requests.checks.migration.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.migration.host_rules import (
     device_problems,
+    find_avoided,
     ignored_problems,
     kept_apart,
     other_gpu_problems,
@@ -402,7 +404,7 @@ def apart_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
         f"{vm.name} should be on a different node than {vm_names(cluster, others)}, but {node_name(cluster, to)} "
         "would host them together."
     )
-    return (warning("anti-affinity", text, "Select another node if possible.", subject=vm.name),)
+    return (warning(ANTI_AFFINITY, text, "Select another node if possible.", subject=find_avoided(cluster, vm, to)),)
 
 
 def protected_network_problems(

@@ -16,6 +16,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import IntegrationService, MoveType, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.results.assessment import ANTI_AFFINITY
 from hvgui.cluster.rules.effects import drain_targets, leaving_vms
 from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -45,7 +46,7 @@ from hvgui.requests.core.request import node_name, node_names
 
 _TIME = IntegrationService.TIME
 _MAX_NAMED = 3
-_TOLD_OTHERWISE = ("anti-affinity", WAITING_SURPLUS, NUMA)
+_TOLD_OTHERWISE = (ANTI_AFFINITY, WAITING_SURPLUS, NUMA)
 """The warnings of a migration about its choice of a target, which the cluster makes itself for many VMs."""
 
 

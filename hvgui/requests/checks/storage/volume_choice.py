@@ -32,7 +32,7 @@ from hvgui.cluster.rules.storage.volume_space import (
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.checks.storage.space_checks import low_reserve_text
-from hvgui.requests.core.problems import FILLS_VOLUME, Problem, warning
+from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem, warning
 
 PlannedVms = Callable[[StoragePlace], Sequence[VirtualMachine]]
 _MAX_OTHER_STORAGES = 3
@@ -148,10 +148,9 @@ class VolumeOption(msgspec.Struct, frozen=True):
         """Whether the rest would last no longer than the time of which Health warns."""
         return self.days_left is not None and self.days_left <= WARNING_DAYS
 
-    def concern_as_warning(self, code: str, remedy: str) -> Problem:
+    def concern_as_warning(self, remedy: str) -> Problem:
         """Return the concern as a problem that doesn't refuse the request, even if it's shown in red."""
-        if self.rating is Rating.BAD:
-            code = FILLS_VOLUME
+        code = FILLS_VOLUME if self.rating is Rating.BAD else LITTLE_ROOM
         # A node stands for all its drives here, so only the row can tell which one it is.
         place = None if self.place.is_local else self.place
         margin = MarginKey(StandingQuestion.SPACE, place=place)
@@ -159,7 +158,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
 
     def concern_as_remark(self, text: str) -> Remark:
         """Return the concern in a dialog's own words."""
-        problem = self.concern_as_warning("nearly-full", "")
+        problem = self.concern_as_warning("")
         return Remark(self.rating, text, problem.code, problem.subject, problem.margin)
 
     @property
@@ -226,7 +225,7 @@ def space_problems(cluster: Cluster, needs: Mapping[StoragePlace, int]) -> Itera
             continue
         option = volume_option(cluster, place, needed_bytes)
         if option.concern:
-            yield option.concern_as_warning("little-room", "Select another volume, or extend this one.")
+            yield option.concern_as_warning("Select another volume, or extend this one.")
 
 
 def volume_space_warnings(cluster: Cluster, needs: Mapping[StoragePlace, int]) -> Iterator[Problem]:

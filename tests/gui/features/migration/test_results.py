@@ -7,7 +7,7 @@ import pytest
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, TaskKind, TaskState
-from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
@@ -93,12 +93,10 @@ def test_rough_blackout_is_no_longer_than_the_whole_move(seconds: float, time: s
 
 
 def test_anti_affinity_is_warned_about_once() -> None:
-    together = Statement(
-        Aspect.RULES, Rating.WARNING, "", "", "A and B will run together.", subject=WHOLE_CLUSTER, code="class-broken"
-    )
+    together = Statement(Aspect.RULES, Rating.WARNING, "", "", "A and B will run together.", subject="class c")
     rule = Statement(Aspect.RULES, Rating.WARNING, "", "", "A rule will be broken.", subject="rule r")
     problem, worse = (
-        warning("anti-affinity", "A belongs apart from B.", "Select another node.", subject="VM00"),
+        warning("anti-affinity", "A belongs apart from B.", "Select another node.", subject="class c"),
         Assessment((together, rule)),
     )
     assert [remark.text for remark in remarks_of((problem,), worse)] == [str(problem), rule.forecast]

@@ -200,7 +200,7 @@ def test_vms_of_a_class_on_the_node_or_on_their_way_there_are_a_warning() -> Non
     assert checks.kept_apart(cluster, VM, NODE2) == checks.kept_apart(cluster, vms[0], NODE1) == ()
     text = "VM00 should be on a different node than VM01 and VM03, but NODE2 would host them together."
     assert checks.apart_problems(cluster, vms[0], NODE2) == (
-        warning("anti-affinity", text, "Select another node if possible.", subject="VM00"),
+        warning("anti-affinity", text, "Select another node if possible.", subject="class web"),
     )
     assert checks.apart_problems(cluster, vms[1], NODE2) == checks.apart_problems(cluster, vms[0], 9) == ()
     assert checks.apart_problems(change(cluster, AffinityRules(enforces_classes=True)), vms[0], NODE2) == ()
@@ -402,7 +402,7 @@ def test_ignored_affinity_rule_is_only_a_warning() -> None:
     apart = AffinityRules((AffinityRule("R", AffinityKind.DIFFERENT_NODE, (0, 1)),))
     cluster = cluster_of(VM, vm_on(NODE2, 1), affinity=apart)
     assert codes(checks.running_move_problems(cluster, VM, NODE2, ignores=False)) == ["affinity"]
-    assert codes(checks.running_move_problems(cluster, VM, NODE2, ignores=True)) == ["affinity-ignored"]
+    assert codes(checks.running_move_problems(cluster, VM, NODE2, ignores=True)) == ["anti-affinity"]
     assert codes(checks.move_target_problems(cluster, VM, NODE1, ignores=True)) == ["same-node"]
 
 

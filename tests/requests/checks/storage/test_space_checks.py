@@ -54,7 +54,6 @@ _SPACE_CODES = (
     "no-room",
     "merge-needs-room",
     "little-room",
-    "nearly-full",
     "fills-volume",
     "can-fill",
     "not-read",

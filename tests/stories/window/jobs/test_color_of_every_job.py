@@ -188,7 +188,7 @@ def _warnings_to_tell(job):
     """The requests are checked anew, because a draft may not keep their problems."""
     problems = [problem for request in job.draft.requests for problem in request.check(job.cluster)]
     obvious = {"vms-stop", "vms-die"}  # That is what the user asks for.
-    if any(problem.code in ("nearly-full", "fills-volume") for problem in problems):
+    if any(problem.code in ("little-room", "fills-volume") for problem in problems):
         obvious.add("overcommitted")
     # A refusal is that of a request that waits for an earlier one.
     return [problem for problem in problems if problem.code not in obvious and problem.severity is Severity.WARNING]

@@ -21,7 +21,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
-_CODES_OF_SPACE = ("no-room", "nearly-full", "fills-volume")
+_CODES_OF_SPACE = ("no-room", "little-room", "fills-volume")
 """The problems whose remedy is to extend the volume first."""
 
 

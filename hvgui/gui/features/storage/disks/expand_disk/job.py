@@ -116,7 +116,7 @@ class ExpandDiskJob(RequestJob):
     @property
     def _is_nearly_full(self) -> bool:
         """If so, the cure and its link need the quiet line."""
-        return any(problem.code in ("nearly-full", "fills-volume") for problem in self.draft.problems)
+        return any(problem.code in ("little-room", "fills-volume") for problem in self.draft.problems)
 
     def notes(self) -> Iterator[str]:
         if not self._is_nearly_full:
