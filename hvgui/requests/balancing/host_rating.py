@@ -175,7 +175,7 @@ class Target(msgspec.Struct, frozen=True):
     @property
     def lacks_memory(self) -> bool:
         """Return whether the node could take the VM, but not start it. No drawback is as bad."""
-        return any(problem.code == "memory" and not blockers((problem,)) for problem in self.problems)
+        return any(problem.code == "will-not-start" for problem in self.problems)
 
     @property
     def is_suitable(self) -> bool:
@@ -550,7 +550,7 @@ class HostRatings:
         if self._memory[node.id] < machine.memory_bytes:
             free = format_bytes(max(0, self._memory[node.id]))
             text = f"{node.name} has {free} of memory available, so the virtual machine can't start there now."
-            problems.append(warning("memory", text, "Free memory on this node first.", subject=node.name))
+            problems.append(warning("will-not-start", text, "Free memory on this node first.", subject=machine.name))
         return problems
 
     def _placement_problems(self, machine: VirtualMachine, node: Node) -> list[Problem]:
