@@ -15,7 +15,6 @@ from hvgui.requests.checks.memory.memory_shortage import DEMAND_ABOVE_LIMIT, fin
 from hvgui.requests.core.problems import CAN_FILL
 
 _OVERCOMMITTED = "overcommitted"
-KEPT_CODES = (_OVERCOMMITTED, DEMAND_ABOVE_LIMIT)
 
 
 def find_kept_warnings(
@@ -58,7 +57,7 @@ def _warning_on_place(cluster: Cluster, place: StoragePlace) -> ObservedAnswer |
         subject=name,
         observed_code=_OVERCOMMITTED,
         margins=(MarginKey(StandingQuestion.SPACE, place=place),),
-        foretold_as=(CAN_FILL, "nearly-full", "fills-volume"),
+        foretold_as=(CAN_FILL, "little-room", "fills-volume"),
     )
 
 
