@@ -77,6 +77,12 @@ def kind_in_table(finding_key: str) -> str:
     return with_test.partition(":")[0]
 
 
+def is_lost_redundancy(finding_key: str) -> bool:
+    """Return whether a finding only says that less can fail."""
+    check = check_of(finding_key)
+    return check is not None and not {finding_key, kind_in_table(finding_key)}.isdisjoint(check.redundancy_kinds)
+
+
 def check_of(finding_key: str) -> HealthCheck | None:
     """Return the check that gives a finding."""
     return CHECK_OF_KIND.get(kind_in_table(finding_key))

@@ -176,6 +176,9 @@ class HealthCheck(NamedTuple):
     """The codes of a request's own problems that say the same, and so replace the warning."""
     foretold_as: tuple[str, ...] = ()
     """The codes with which a check or the assessment announces its findings. A job that causes one says it once."""
+    redundancy_kinds: tuple[str, ...] = ()
+    """The kinds or whole keys of its findings that only say that less can fail. Taking out a node is meant to cost
+    that, so such a job doesn't warn of them."""
     symptom_of: tuple[str, ...] = ()
     """Kinds of findings that can be its cause. A job that warns of one of those doesn't warn of this one too."""
     doubt: str = ""

@@ -140,6 +140,7 @@ CHECKS = (
         (Topic.NODE_STATES,),
         validate="cluster.nodes",
         foretold_as=(Aspect.NODE_STATE.code,),
+        redundancy_kinds=("node", "node-needed"),
         changes=(*MOVES, Question.QUORUM),
         endangers=(RequestAction.MOVE_TO,),
         silent_kinds=("node-needed",),

@@ -3,34 +3,33 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
-from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.brief import OWN_WORDS, Brief, Detail, Remark, extended, rests_on
-from hvgui.cluster.results.harm_answer import remarks_on_job
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.harm import NOT_FORECAST, Harm
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import TimeRange, duration_text
-from hvgui.cluster.rules.knowledge.gaps import doubts, doubts_on_moving, gap_clause
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of, unmeasured_speed_text
 from hvgui.cluster.rules.vms.partners import controllers_on_one_node
-from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.forecasts.answers.forecast_rating import with_rating_of_job
+from hvgui.lab.forecasts.answers.forecast_rating import with_own_words
 from hvgui.lab.forecasts.answers.guessed_times import doubt_of, model_span, with_time_range
 from hvgui.lab.forecasts.deadlines import MAX_WATCH_SECONDS, deadline_check
+from hvgui.lab.forecasts.judge import judge
 from hvgui.lab.forecasts.nodes.aftermath import aftermath_of, why_these_nodes
 from hvgui.lab.forecasts.trial.job_trial import JobTrial
+from hvgui.lab.forecasts.trial.node_caveats import drain_uncertainties
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.checks.nodes.drain_checks import stay_lines, still_there, why_it_stays
-from hvgui.requests.core.problems import is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
@@ -42,9 +41,8 @@ _STOPS = re.compile(r" stops? (?=together with)")
 """These two patterns match what is in the present tense in the events of a stopping Cluster service."""
 Drain = DrainNode | StopClusterService
 """The requests that move all VMs off a node."""
-
-NOT_CERTAIN = "not-certain"
-"""The code of the caveat that an unread fact could change a drain. The forecast's message has it too."""
+STAYS = "stays"
+"""The code of the warning on VMs that can't leave their node."""
 
 
 def drains_in(asked: Request | tuple[Request, ...]) -> tuple[Drain, ...]:
@@ -95,62 +93,44 @@ def forecast_drain(
     )
     if result != "unfinished":
         draft = with_time_range(draft, time_range_of(world.cluster, moves, seconds))
-    message, brief = _message_and_brief(draft, world, fork, drains, recorder.events, uncertainties)
-
-    harm = trial.find_harm(is_late)
-    if not any(map(is_unknown, trial.problems)):
-        harm = replace(
-            harm, caveats=(*harm.caveats, *(Remark(Rating.UNKNOWN, text, NOT_CERTAIN) for text in uncertainties))
-        )
-    brief = with_rating_of_job(brief, harm, _result_text(result, seconds, moves, draft.time_range))
-    return replace(draft, message=message, brief=brief, harm=harm, seconds_of_work=clock() - began_seconds)
-
-
-def drain_uncertainties(cluster: Cluster, vms: Collection[VmId] | None = None) -> list[str]:
-    """Return a sentence for each unread fact that could change how a drain of these VMs goes, or else of any."""
-    gaps = doubts(cluster, Question.DRAIN) if vms is None else doubts_on_moving(cluster, vms)
-    return [f"This forecast isn't certain, because {gap_clause(cluster, gap)}." for gap in gaps]
-
-
-def _message_and_brief(
-    draft: Forecast,
-    world: World,
-    fork: World,
-    drains: Sequence[Drain],
-    events: Sequence[Event],
-    uncertainties: Sequence[str],
-) -> tuple[str, Brief]:
-    """Return a drain's forecast in words: as running text, and as a brief that its harm has yet to rate."""
-    before = world.cluster
-    text = _result_text(draft.result, in_seconds(fork.now_ns - world.now_ns), draft.tasks, draft.time_range)
-    left_behind = [sentence for drain in drains for sentence in _left_behind(fork, drain, events)]
-    drives_text = _drives_text(before, fork.cluster)
+    text = _result_text(result, seconds, moves, draft.time_range)
+    stays = [remark for drain in drains for remark in _left_behind(fork, drain, recorder.events)]
+    drives_text = _drives_text(world.cluster, fork.cluster)
     sentences = (
         text,
         doubt_of(draft.time_range),
         *uncertainties,
-        *left_behind,
+        *(stay.text for stay in stays),
         draft.consequences.warning,
         drives_text,
     )
+    words = _words_of(draft, world.cluster, text, (drives_text, _controllers_text(fork.cluster, moves)))
+    if result == "failed" and stays:
+        stays[0] = replace(stays[0], rating=Rating.BAD, code=_code_of_first_stay(fork, drains) or STAYS)
 
-    # The harm decides the color. The sentence itself only lacks a time if the drain has no end.
-    rating = Rating.GOOD if draft.result in ("succeeded", "failed") else Rating.UNKNOWN
-    remarks = [Remark(Rating.WARNING, sentence, "stays") for sentence in left_behind]
-    if draft.result == "failed" and left_behind:
-        # The VM that stays leads the answer, and the time of the others goes below it.
-        remarks[0] = Remark(Rating.BAD, left_behind[0], _code_of_first_stay(fork, drains))
-    remarks += remarks_on_job(draft.consequences)
-    if drives_text:
-        remarks.append(Remark(Rating.IN_PROGRESS, drives_text))
-    if together := _controllers_text(fork.cluster, draft.tasks):
-        remarks.append(Remark(Rating.IN_PROGRESS, together))
+    # That lets more time pass in the fork, so it comes last.
+    harm = _with_stays(trial.find_harm(is_late), stays)
+    brief = with_own_words(judge(harm, draft.consequences, words), text)
+    brief = extended(replace(brief, details=words.details), words.remarks)
+    message = " ".join(filter(None, sentences))
+    return replace(draft, message=message, brief=brief, harm=harm, seconds_of_work=clock() - began_seconds)
 
+
+def _with_stays(harm: Harm, stays: Sequence[Remark]) -> Harm:
+    """Return the harm with the VMs that can't leave. They tell best why a drain fails."""
+    if stays and stays[0].rating is Rating.BAD:
+        return replace(harm, failures=tuple(stays))
+    return replace(harm, caveats=(*harm.caveats, *stays))
+
+
+def _words_of(draft: Forecast, before: Cluster, text: str, notes: Sequence[str]) -> Brief:
+    """Return a drain's own sentence, with its notes and its details."""
     basis = rests_on(draft.consequences)
     if estimate := unmeasured_speed_text(before, draft.tasks):
         basis = Detail(basis.link, (estimate, *basis.lines))
-    details = (why_these_nodes(draft.consequences), basis)
-    return " ".join(filter(None, sentences)), extended(Brief(text, rating, subject=OWN_WORDS), remarks, details)
+    words = Brief(text, Rating.GOOD, code=NOT_FORECAST if draft.result == "unfinished" else "", subject=OWN_WORDS)
+    remarks = (Remark(NEUTRAL, note) for note in notes if note)
+    return extended(words, remarks, (why_these_nodes(draft.consequences), basis))
 
 
 def _controllers_text(after: Cluster, moves: Sequence[Task]) -> str:
@@ -184,14 +164,18 @@ def operation_result(fork: World, operation_id: TaskId | None) -> str:
     return "unfinished"
 
 
-def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[str]:
-    """Return texts about the VMs that can't leave the node."""
+def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[Remark]:
+    """Return the warnings on the VMs that can't leave the node."""
     codes = ("saved-on-stop", "drain-failed")
     reports = [event for event in events if event.code in codes and event.node == request.node]
     if not reports or isinstance(request, StopClusterService):
-        texts = (f"{event.message.rstrip('.')}." for event in reports)
-        return [_STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", text)) for text in texts]
-    return stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
+        messages = (f"{event.message.rstrip('.')}." for event in reports)
+        texts = [_STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", message)) for message in messages]
+    else:
+        texts = stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
+    # A line can be about several VMs, and is known by its place.
+    name = fork.cluster.nodes[request.node].name
+    return [Remark(Rating.WARNING, text, STAYS, f"{name} #{number}") for number, text in enumerate(texts, 1)]
 
 
 def _code_of_first_stay(fork: World, drains: Sequence[Drain]) -> str:

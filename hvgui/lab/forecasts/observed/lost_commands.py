@@ -10,7 +10,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.afterward import CANNOT_START_AGAIN, ENDS_CHECKPOINTS, ObservedAnswer, StandingQuestion
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.problems import TEMPORARY_CODES, Problem, Severity, vm_names
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
@@ -28,9 +28,15 @@ _FOR_LACK_OF_ROOM = ("memory", "no-room")
 """VMs lose their room to others all the time. The margins say when that matters."""
 
 
-def find_lost_commands(before: Cluster, after: Cluster, own_vms: Collection[VmId]) -> Iterator[ObservedAnswer]:
-    """Yield a warning for each command that the job takes from some VMs."""
-    kept = [vm for vm in after.vms.values() if vm.id in before.vms and vm.task is None]
+def find_lost_commands(
+    before: Cluster, after: Cluster, own_vms: Collection[VmId], taken_out: Collection[NodeId] = ()
+) -> Iterator[ObservedAnswer]:
+    """Yield a warning for each command that the job takes from some VMs.
+
+    That nothing starts on the nodes that are `taken_out` is the job's purpose.
+    """
+    in_service = (vm for vm in after.vms.values() if vm.owner not in taken_out)
+    kept = [vm for vm in in_service if vm.id in before.vms and vm.task is None]
     others = (vm for vm in kept if vm.id not in own_vms and _may_be_affected(before.vms[vm.id], vm))
     vms = [*(vm for vm in kept if vm.id in own_vms), *islice(others, _MAX_OTHER_VMS)]
     for code in COMMAND_CODES:

@@ -12,7 +12,7 @@ from hvgui.cluster.results.afterward import SPOILS_EARLIER_WORK, AfterwardAnswer
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.rules.health.catalogue import kind_in_table
+from hvgui.cluster.rules.health.catalogue import is_lost_redundancy, kind_in_table
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
@@ -65,6 +65,7 @@ class Observer:
         self._before = sides.start.cluster
         self._after = sides.with_job.cluster
         self._intended = {kind for request in requests for kind in request.intended_findings}
+        self._takes_out_node = any(request.takes_out_node for request in requests)
 
     def find_in_records(self, warnings: Sequence[Remark], moments: Iterable[FullMoment]) -> list[ObservedAnswer]:
         """Return what the records show. `warnings`: those of the job's checks and of its assessment."""
@@ -76,7 +77,7 @@ class Observer:
         told_places = {margin.place for answer in answers if answer.sentence for margin in answer.margins}
         kept = find_kept_warnings(self._after, warnings, own_vms)
         answers += (answer for answer in kept if answer.place is None or answer.place not in told_places)
-        answers += find_lost_commands(self._before, self._after, self._own_vms)
+        answers += find_lost_commands(self._before, self._after, self._own_vms, self._nodes_taken_out)
         return [answer for answer in answers if answer.code not in self._intended]
 
     def find_starved_guests(self, trial: World) -> list[ObservedAnswer]:
@@ -121,7 +122,7 @@ class Observer:
         self, suspects: Sequence[HealthFinding], now: Findings, time_ns: int
     ) -> dict[str, HealthFinding | None]:
         """Return the keys of the suspects that are worse than before the job and without it, and what they were."""
-        suspects = [finding for finding in suspects if kind_in_table(finding.key) not in self._intended]
+        suspects = [finding for finding in suspects if not self._is_intended(finding)]
         suspects = [finding for finding in suspects if is_worse(finding, self._findings_at_start, now)]
         suspects = [finding for finding in suspects if self._is_blamed_for(finding)]
         if not suspects:
@@ -150,6 +151,17 @@ class Observer:
         return world
 
     # What is the job's own
+
+    def _is_intended(self, finding: HealthFinding) -> bool:
+        if self._takes_out_node and is_lost_redundancy(finding.key):
+            return True
+        return kind_in_table(finding.key) in self._intended
+
+    @cached_property
+    def _nodes_taken_out(self) -> set[NodeId]:
+        if not self._takes_out_node:
+            return set()
+        return {node.id for node in self._after.nodes.values() if not node.takes_vms}
 
     @cached_property
     def _own_vms(self) -> set[VmId]:

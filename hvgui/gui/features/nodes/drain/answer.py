@@ -42,8 +42,8 @@ from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import time_left_figures, with_moves
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.nodes.drains import drain_uncertainties
 from hvgui.lab.forecasts.preview import Preview
+from hvgui.lab.forecasts.trial.node_caveats import drain_uncertainties
 from hvgui.lab.messages.measured_work import MeasuredDrain
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.pause_and_drain import drained_vms
