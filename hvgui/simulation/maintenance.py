@@ -59,6 +59,7 @@ from hvgui.lab.maintenance.choices import (
     usual_order,
 )
 from hvgui.lab.maintenance.last_night import compare_last_night
+from hvgui.lab.maintenance.night_harm import judge_plan
 from hvgui.lab.maintenance.planning import FirstNightReader, PlanWatcher, plan_maintenance
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.process_pool import open_executor
@@ -409,6 +410,11 @@ class LabMaintenancePlan:
     def answer(self) -> Answer:
         """Whether the plan works and fits with every seed: "yes", "no", or "unknown" if that rests on assumptions."""
         return self.forecast.answer
+
+    @property
+    def rating(self) -> str:
+        """The plan's color in the window: "good", "warning", "bad" or "unknown"."""
+        return rating_word(judge_plan(self.forecast, self.cluster).rating)
 
     @property
     def not_checked(self) -> tuple[str, ...]:

@@ -72,6 +72,7 @@ _FLAGS = {"protect_tags": "--protect-tag"}
 """Options whose flag isn't their name."""
 _REPEATED = ("protect", "protect_tags")
 """Options that are given once for each value, because the values can contain commas."""
+_PLAN_KEYS = ("verdict", "answer", "rating", "duration_seconds", "fits_window", "can_work")
 _WIDTH = 116
 _SLOW_FROM_VMS = 100
 """The plan of a smaller cluster is complete too soon for a first answer."""
@@ -342,7 +343,7 @@ def _text_lines(plan: LabMaintenancePlan) -> Iterator[str]:
     install = format_minutes(choices.install_seconds or 0.0)
     restart = format_minutes(choices.restart_seconds or 0.0)
     yield f"A node takes about {install} to install and {restart} to restart."
-    yield from ("", *_wrapped(forecast.verdict), "")
+    yield from ("", *_wrapped(forecast.verdict), f"Rating: {plan.rating}", "")
     if any(node.steps for node in forecast.night.nodes):
         yield from (*format_table(*plan.table()), "")
         yield from _can_lose_lines(plan)
@@ -396,7 +397,7 @@ def _json_value(plan: LabMaintenancePlan) -> dict[str, object]:
     return {
         "cluster": forecast.cluster,
         "title": forecast.title,
-        **{key: getattr(plan, key) for key in ("verdict", "answer", "duration_seconds", "fits_window", "can_work")},
+        **{key: getattr(plan, key) for key in _PLAN_KEYS},
         "stopped": night.stopped,
         "start": forecast.calendar.weekday_and_time(forecast.start_ns),
         "end": forecast.calendar.weekday_and_time(forecast.end_ns),

@@ -351,10 +351,13 @@ class FindingKind(enum.Enum):
     PROTECTED = "must-not-be-interrupted"
     TOO_LONG = "exceeds-window"
     DOWNTIME = "downtime"
+    LAST_PARTNER = "last-partner"
     CLIENTS = "clients-notice"
     RULE = "rule-broken"
     OVERLOAD = "overload"
     LONG_BLACKOUT = "long-blackout"
+    SIDE_EFFECT = "side-effect"
+    ONLY_IN_LAB = "only-in-lab"
     NODE_STAYS_DOWN = "node-stays-down"
     OTHER_NODE_FAILS = "other-node-fails"
     OTHER_RUNS = "other-runs"
@@ -559,19 +562,6 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
         if Stage.RANGE in self.stages and not is_in_doubt:
             return "yes"
         return "unknown"
-
-    @property
-    def rating(self) -> Rating:
-        """Return the color of the verdict. It's only good once the range and the risks are known."""
-        ratings = (finding.rating for finding in self.findings)
-        worst = max(ratings, key=lambda rating: rating.rank, default=Rating.GOOD)
-        if worst is not Rating.BAD and any(finding.gap for finding in self.findings):
-            return Rating.UNKNOWN
-        if worst.is_trouble:
-            return worst
-        if self.answer == "yes" and Stage.RISKS in self.stages:
-            return Rating.GOOD
-        return Rating.UNKNOWN
 
     @property
     def verdict(self) -> str:

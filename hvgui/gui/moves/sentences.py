@@ -100,4 +100,4 @@ def _coming_blackouts(harm: Harm, knows_clients: bool, *, is_real: bool) -> list
     noticed = clients_brief(harm, is_real=is_real, knows_clients=knows_clients, names_vms=True)
     longest = tr("The longest blackout is {blackout}.", blackout=longest_blackout_text(harm, is_real=is_real))
     lesser = (Brief(remark.text) for remark in noticed.remarks)
-    return [Brief(noticed.sentence, noticed.rating, outcome=longest), *lesser]
+    return [Brief(noticed.sentence, noticed.rating, outcome=longest, code=CLIENTS_NOTICE), *lesser]

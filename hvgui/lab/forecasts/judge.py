@@ -22,7 +22,7 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import PENDING, RESTS_ON, Brief, Remark, extended, rests_on
 from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST, WILL_FAIL, Harm
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM, led_by_harm, remarks_on_job, with_color_of_harm
@@ -82,10 +82,16 @@ def own_warnings(words: Brief, harm: Harm, worse: Assessment) -> list[Remark]:
 
 def _with_reasons(words: Brief, harm: Harm, worse: Assessment) -> Brief:
     """Return rated words with all that speaks against the job. Of equally serious reasons, the earlier one leads."""
-    if harm.fails and words.code != WILL_FAIL:
+    tells_failure = words.code == WILL_FAIL or any(words.lead.key == failure.key for failure in harm.failures)
+    if harm.fails and not tells_failure:
         words = replace(NO_WORDS, details=words.details)  # They would promise what doesn't happen.
     failures = () if words.code == WILL_FAIL else harm.failures
     is_harm_untold = bool(harm.vms) and words.code not in _TELLING_HARM
+    # The assessment of many moves tells their blackouts too, unless the words have.
+    if harm.vms and not is_harm_untold:
+        worse = worse.without(Aspect.CLIENTS)
+    elif worse.about(Aspect.CLIENTS) and harm.blackouts.vms == harm.vms:
+        is_harm_untold = False
     if is_harm_untold and not harm.fails and all(entry.is_part_of_job for entry in harm.vms):
         words = led_by_harm(words, harm)
     # A fault that can keep the job from working precedes equally serious consequences.

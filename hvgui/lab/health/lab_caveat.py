@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.lab.findings.real_cluster import real_cluster
 from hvgui.lab.health.check import first_look
-from hvgui.lab.health.only_in_lab import real_cluster
 
 
 def lab_caveat(cluster: Cluster) -> str:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from functools import lru_cache
 from typing import Any
 
 from msgspec.structs import replace
@@ -21,8 +20,6 @@ from hvgui.cluster.rules.health.error_keys import find_accepted_note
 from hvgui.cluster.rules.knowledge.sources import SIZES, Subject, inputs_of, is_tried
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
-from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
-from hvgui.lab.messages.cluster_as_read import record_as_read
 from hvgui.requests.health.report import HealthFinding, RealFinding
 
 NOT_READ = "not-read"
@@ -46,15 +43,6 @@ def packed_as_read(record: ClusterRecord) -> ClusterAsRead:
     """Return what a lab keeps of a cluster that has just been imported."""
     world = new_world(replace(record, readings=Readings()), shortcuts=False)
     return ClusterAsRead(zlib.compress(saved_world.snapshot(world), 1))
-
-
-@lru_cache(maxsize=1)
-def real_cluster(lab: Cluster) -> ClusterRecord | None:
-    """Return the cluster as it was read, with the values that the user has entered since. None: it isn't stored."""
-    as_read = record_as_read(lab.readings.as_read)
-    if as_read is None:
-        return None
-    return replace(with_entered_values(as_read, lab.record(), SIZES), readings=lab.readings)
 
 
 class RealFindings:

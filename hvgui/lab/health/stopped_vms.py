@@ -12,10 +12,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.names import plural
+from hvgui.lab.findings.real_cluster import real_cluster
 from hvgui.lab.findings.space import space_findings
 from hvgui.lab.findings.unmovable_vms import bound_vm_findings
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.only_in_lab import gone_or_milder, real_cluster
+from hvgui.lab.health.only_in_lab import gone_or_milder
 from hvgui.lab.health.questions import with_questions
 from hvgui.requests.findings.parts import some_vms
 from hvgui.requests.health.report import HealthFinding

@@ -28,7 +28,9 @@ from hvgui.lab.maintenance.watching import (
 )
 from hvgui.requests.core.problems import by_priority, vm_names
 from hvgui.requests.core.request import node_name
+from hvgui.requests.verdicts.afterward import find_added_losses
 from hvgui.requests.verdicts.assessment import worsened
+from hvgui.requests.verdicts.margins import Margins
 
 _MOVED_BY = {
     BALANCED: "the cluster's VM load balancing moves",
@@ -96,13 +98,18 @@ class PlacementFindings(FindingMaker):
 
     def lost_reserve(self) -> Iterator[NightFinding]:
         """Report that the cluster has lost its reserve, because VMs haven't moved back."""
-        if self._night.is_completed and any(vm_night.first_node != vm_night.last_node for vm_night in self._night.vms):
-            for statement in worsened(self._cluster, self._after).about(Aspect.N_MINUS_1, Aspect.SITES):
-                text = f"Afterward, {statement.sentence[:1].lower()}{statement.sentence[1:]}"
-                ways = tuple(self._moving_back())
-                subject = f"{statement.aspect.value} {statement.subject}"
-                advice = "Balance the load when maintenance is done."
-                yield NightFinding(FindingKind.RULE, Rating.WARNING, text, ways, subject=subject, advice=advice)
+        night = self._night
+        if not night.is_completed or all(vm_night.first_node == vm_night.last_node for vm_night in night.vms):
+            return
+        statements = worsened(self._cluster, self._after).about(Aspect.N_MINUS_1, Aspect.SITES)
+        sentences = {f"{statement.aspect.value} {statement.subject}": statement.sentence for statement in statements}
+        if not sentences and (loss := find_added_losses(Margins(self._cluster), Margins(self._after))):
+            sentences[loss.code] = loss.sentence
+        ways = tuple(self._moving_back())
+        advice = "Balance the load when maintenance is done."
+        for subject, sentence in sentences.items():
+            text = f"Afterward, {sentence[:1].lower()}{sentence[1:]}"
+            yield NightFinding(FindingKind.RULE, Rating.WARNING, text, ways, subject=subject, advice=advice)
 
     def not_moved_back(self) -> Iterator[NightFinding]:
         """Report which VMs end on another node although VMs move back, and why."""

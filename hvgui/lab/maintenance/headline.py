@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.results.maintenance_plan import (
     CLOCK_CHANGE,
     WEAK_DRIVES,
@@ -61,7 +62,11 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     sentences = [finding.text for finding in too_long if finding.rating is Rating.WARNING]
     if troubles and troubles[0].kind in _SUMMARY_OF_KIND:
         sentences.append(_summary_of_worst(troubles, forecast.night, cluster))
+    partners = (finding for finding in troubles if finding.kind is FindingKind.LAST_PARTNER)
+    sentences += [sentences_of(finding.text)[0] for finding in partners][:1]
     sentences += _client_sentences(troubles, forecast.night, cluster)
+    if any(finding.kind is FindingKind.ONLY_IN_LAB for finding in troubles):
+        sentences.append("It needs a change that only the lab has.")
     if gaps := [finding.gap for finding in forecast.findings if finding.gap]:
         sentences.append(f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
     for finding in troubles:
@@ -98,6 +103,7 @@ _SUMMARY_OF_KIND = {
     FindingKind.DOWNTIME: "",
     FindingKind.RULE: "A rule is broken.",
     FindingKind.OVERLOAD: "",
+    FindingKind.SIDE_EFFECT: "",
     FindingKind.NODE_STAYS_DOWN: "If a node doesn't come back, VMs or volumes stay offline.",
     FindingKind.OTHER_NODE_FAILS: "The cluster can't sustain another failure meanwhile.",
     FindingKind.OTHER_RUNS: "Some runs have more problems.",
@@ -128,6 +134,8 @@ def _summary_of_worst(troubles: Sequence[NightFinding], night: Night, cluster: C
         nodes_are = plural(len(alike[0].nodes), "A node is", "Nodes are")
         has_ended = all(finding.end_ns is not None for finding in alike)
         return f"{nodes_are} {state} for a time." if has_ended else f"{nodes_are} still {state} at the end."
+    if kind is FindingKind.SIDE_EFFECT:
+        return sentences_of(troubles[0].text)[0]
     if kind is FindingKind.OTHER_RUNS and troubles[0].rating is Rating.BAD:
         return "In some runs, VMs are interrupted that must not be."
     if kind is FindingKind.RULE and len(alike) > 1:

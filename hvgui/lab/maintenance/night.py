@@ -32,6 +32,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
 from hvgui.lab.maintenance.findings import findings_of
+from hvgui.lab.maintenance.side_effects import SideEffectWatch
 from hvgui.lab.maintenance.watching import NightWatch
 from hvgui.lab.what_if.trial import Pause
 from hvgui.requests.core.problems import blockers
@@ -140,9 +141,12 @@ def run_night(
     world = start.fork(seed)
     watch = NightWatch(world)
     refused = begin_night(world, choices, watch)
-    stopped = refused or _run_to_end(world, watch, pause, on_step)
+    side_effects = SideEffectWatch(start, choices, pause)
+    stopped = refused or _run_to_end(world, watch, pause, on_step, side_effects)
     watch.check_rules(world)
     ended = world.fork()
+    if not stopped:
+        side_effects.look_at_end(ended)
     _await_vms(world, watch, pause)
     if refused:
         nodes = tuple(NodeNight(node, node_name(start.cluster, node), NodeResult.NOT_REACHED) for node in choices.nodes)
@@ -159,7 +163,7 @@ def run_night(
         tuple(sorted(watch.offline)),
     )
     night = replace(night, move_range=_move_range(ended.cluster, night, watch))
-    return NightRun(night, findings_of(choices, night, watch, ended.cluster), ended)
+    return NightRun(night, findings_of(choices, night, watch, ended.cluster, side_effects), ended)
 
 
 def _move_range(cluster: Cluster, night: Night, watch: NightWatch) -> TimeRange | None:
@@ -200,7 +204,13 @@ def try_seed(start: World, pause: Pause, *, choices: MaintenanceChoices, seed: i
     return OtherRun(seed, world.now_ns, stopped, tuple(sorted(watch.interrupted())))
 
 
-def _run_to_end(world: World, watch: NightWatch, pause: Pause, on_step: Callable[[World], None] | None) -> str:
+def _run_to_end(
+    world: World,
+    watch: NightWatch,
+    pause: Pause,
+    on_step: Callable[[World], None] | None,
+    side_effects: SideEffectWatch | None = None,
+) -> str:
     """Let time pass until maintenance ends. Returns why it hasn't completed, or an empty string."""
     cluster = world.cluster
     seen = None
@@ -209,6 +219,8 @@ def _run_to_end(world: World, watch: NightWatch, pause: Pause, on_step: Callable
         nonlocal seen
         pause()
         watch.look(world)
+        if side_effects is not None:
+            side_effects.look(world)
         if on_step is not None and cluster.maintenance is not seen:
             seen = cluster.maintenance
             on_step(world)

@@ -28,10 +28,12 @@ from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
     MaintenanceForecast,
     Night,
+    NightFinding,
     NightSoFar,
     NodeResult,
     OtherRun,
     Stage,
+    worst_first,
 )
 from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.values.ids import NodeId
@@ -54,6 +56,7 @@ from hvgui.lab.maintenance.night import (
     try_seed,
     world_at_start,
 )
+from hvgui.lab.maintenance.night_as_read import findings_as_read, needed_changes
 from hvgui.lab.maintenance.real_night import not_checked_at_night
 from hvgui.lab.maintenance.risks import with_risks
 from hvgui.lab.maintenance.shortening import with_shortcuts
@@ -183,29 +186,40 @@ class Planner:
         return self._run_rounds(Stage.SHORTCUTS, start, with_shortcuts(self._cluster, forecast))
 
     def _first_stage(self, start: bytes, *, with_can_lose: bool) -> tuple[Tried, MaintenanceForecast]:
-        """Simulate the night, and beside it how many nodes can be lost. The night doesn't wait for that."""
-        night_job = 0
-        jobs: list[Job] = [partial(_first_run, choices=self._choices)]
+        """Simulate the night, and beside it how many nodes can be lost, and the night of the real cluster.
+
+        The night doesn't wait for those.
+        """
+        functions: list[Callable[..., object]] = [_first_run]
         if with_can_lose:
-            jobs.append(partial(can_lose_of, choices=self._choices))
+            functions.append(can_lose_of)
+        if self._cluster.readings.as_read.packed and not self._choices.has_failure:
+            functions.append(findings_as_read)
+        jobs: list[Job] = [partial(function, choices=self._choices) for function in functions]
         tried: Tried | None = None
         forecast: MaintenanceForecast | None = None
         can_lose: tuple[CanLose, ...] = ()
+        as_read: tuple[NightFinding, ...] = ()
         self._report(Stage.FIRST_RUN, 0, len(jobs))
         with closing(self._workers(start, jobs)) as results:
             for done, (number, result) in enumerate(results, 1):
-                if number == night_job:
+                if functions[number] is _first_run:
                     tried, basis = result
                     forecast = self._first_forecast(tried, basis)
                     if self.on_first_night is not None:
                         self.on_first_night(self._publish(forecast))
-                else:
+                elif functions[number] is can_lose_of:
                     can_lose = result
+                else:
+                    as_read = result
                 if forecast is not None:
                     forecast = self._publish(replace(forecast, can_lose=can_lose))
                 self._report(Stage.FIRST_RUN, done, len(jobs))
         if tried is None or forecast is None:
             raise AssertionError("the workers have ended without the night")
+        if needed := tuple(needed_changes(tried.findings, as_read)):
+            tried = replace(tried, findings=worst_first((*tried.findings, *needed)))
+            forecast = self._publish(replace(forecast, findings=worst_first((*forecast.findings, *needed))))
         return tried, forecast
 
     def _first_forecast(self, tried: Tried, basis: str) -> MaintenanceForecast:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -20,11 +20,11 @@ from hvgui.cluster.results.brief import (
     brief_of,
     extended,
     forecast_remarks,
-    rests_on,
     sentences_of,
     varied,
 )
-from hvgui.cluster.results.harm_answer import reasons_of_job, remark_on_job, short_text
+from hvgui.cluster.results.harm import NO_HARM, NOT_FORECAST
+from hvgui.cluster.results.harm_answer import remark_on_job, short_text
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import vms_with_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -32,21 +32,21 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
-from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal, vms_concerned
+from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal
 from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.followed_job_texts import compared_with_forecast, silence_text
+from hvgui.gui.model.followed_job_texts import compared_with_forecast
 from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import time_left_figures, with_moves
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Preview
-from hvgui.lab.forecasts.trial.node_caveats import drain_uncertainties
+from hvgui.lab.forecasts.trial.node_caveats import DRAIN_NOT_SEEN, drain_uncertainties
 from hvgui.lab.messages.measured_work import MeasuredDrain
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.nodes.pause_and_drain import drained_vms
+from hvgui.requests.nodes.pause_and_drain import CANNOT_RETURN
 
 
 class _Headlines(NamedTuple):
@@ -84,78 +84,61 @@ _HEADLINES = {
 # Before it is sent
 
 
-def draft_answer(job: DrainJob) -> Brief:
-    """Return what the draft would do."""
-    moves = job.moves()
+def draft_words(job: DrainJob) -> Brief:
+    """Return what the draft would do, for the judge to rate."""
     draft = job.draft
-    refusals = list(remarks_of(blockers(draft.problems), Assessment()))
     if draft.obstacle:
-        return brief_of("", Rating.UNKNOWN, refusals)
-    notes = [*refusals, *_doubts(job)]
-    warnings = [problem for problem in draft.problems if problem not in blockers(draft.problems)]
+        return brief_of("", Rating.UNKNOWN, remarks_of(blockers(draft.problems), Assessment()))
     preview = job.forecast.preview
     if preview is None or not job.forecast.is_current:
-        waiting = Brief(tr("Calculating the forecast..."), code=PENDING)
         if job.forecast.failure:
-            waiting = Brief(job.forecast.failure)
-        return extended(waiting, (*notes, *remarks_of(warnings, Assessment())))
-    if preview.forecast is None or preview.forecast.brief is None:
-        remarks = (*remarks_of((*preview.refusals, *warnings), preview.consequences), *notes)
-        brief = extended(_outcome(job, preview, moves), remarks, (rests_on(preview.consequences),))
-        return with_moves(brief, moves, job)
-    brief = _as_forecast(job, preview, preview.forecast.brief, moves)
-    return with_moves(extended(brief, notes), moves, job)
-
-
-def _as_forecast(job: DrainJob, preview: Preview, told: Brief, moves: Sequence[VmMove]) -> Brief:
-    """Return the answer with what the lab's own summary has `told`."""
+            return Brief(job.forecast.failure, code=NOT_FORECAST)
+        return Brief(tr("Calculating the forecast..."), code=PENDING)
+    moves = job.moves()
     worse = preview.consequences
-    reasons = reasons_of_job(told, worse, (Aspect.CLIENTS, Aspect.UNAVAILABLE), tr("Until it's back"))
-    details = (Detail(WHY, tuple(remark.text for remark in forecast_remarks(worse))), *told.details)
-    brief = _outcome(job, preview, moves)
-    if preview.harm is not None and preview.harm.fails:
+    words = extended(_outcome(job, preview, moves), _short_notes(job, worse))
+    told = None if preview.forecast is None else preview.forecast.brief
+    if told is not None:
+        why = Detail(WHY, tuple(remark.text for remark in forecast_remarks(worse)))
+        notes = (remark for remark in told.remarks if not remark.code)
+        words = extended(words, notes, (why, *told.details))
+        if preview.duration_seconds is None:
+            words = replace(words, outcome=told.outcome or told.sentence)
+    if preview.harm is not None and preview.harm.failures:
+        failure = preview.harm.failures[0]
         headline = tr(_HEADLINES[job.goal].impossible, nodes=names_of_nodes(job))
-        brief = replace(brief, sentence=headline, rating=Rating.BAD, outcome=told.sentence, code=told.code)
-        reasons = [reason for reason in reasons if not reason.repeats(told.lead)]
-    elif preview.duration_seconds is None:
-        brief = replace(brief, outcome=told.outcome or told.sentence)
-    return extended(brief, reasons, details)
+        words = replace(words.with_lead(replace(failure, text=headline)), outcome=failure.text)
+    return with_moves(words, moves, job)
+
+
+def _short_notes(job: DrainJob, worse: Assessment) -> Iterator[Remark]:
+    """Yield the notes on lost redundancy in few words. The whole sentences are behind Why?."""
+    if job.goal is Goal.FAIL_BACK:
+        return
+    for trouble in varied(worse.troubles):
+        if text := short_text(trouble, worse, tr("Until it's back")):
+            yield remark_on_job(trouble, text)
 
 
 def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
-    nodes = names_of_nodes(job)
     if preview.duration_seconds is None:
-        return Brief(tr("How long this takes isn't known"))
-    moving = sum(move.is_ahead for move in moves)
-    were_drains_seen = all(drained_vms(job.cluster, node) for node in job.nodes)
-    if job.goal is Goal.FAIL_BACK and not job.backend.is_simulated and not were_drains_seen:
-        return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no poll does.", nodes=nodes))
+        return Brief(tr("How long this takes isn't known"), code=NOT_FORECAST)
+    caveats = {caveat.code: caveat for caveat in reversed((preview.harm or NO_HARM).caveats)}
+    if DRAIN_NOT_SEEN in caveats:
+        return Brief("").with_lead(caveats[DRAIN_NOT_SEEN])
     time = whole_time(preview.duration_seconds, preview.time_range)
     ahead = [move.vm for move in moves if move.is_ahead]
     has_unread_memory = not vms_with_stand_in(job.cluster, Input.VM_MEMORY).isdisjoint(ahead)
     if has_unread_memory or (ahead and drain_uncertainties(job.cluster, ahead)):
         time = replace(time, value=marked(time.value))
-    figures = (time,)
-    if job.goal is Goal.FAIL_BACK and moving < len(moves):
-        headline = tr("Only {moving} of {count} VMs can move back", moving=moving, count=len(moves))
-        return Brief(headline, Rating.WARNING, figures=figures)
+    headline = tr(_HEADLINES[job.goal].possible, nodes=names_of_nodes(job))
     outcome = "" if moves else tr("No VM has to move.")
-    return Brief(
-        tr(_HEADLINES[job.goal].possible, nodes=nodes), Rating.GOOD, outcome=outcome, code=PROMISE, figures=figures
-    )
-
-
-def _doubts(job: DrainJob) -> list[Remark]:
-    doubts = []
-    has_other_node = any(node.takes_vms and node.id not in job.nodes for node in job.cluster.nodes.values())
-    if len(job.nodes) > 1 and not has_other_node and job.goal is not Goal.FAIL_BACK:
-        doubts.append(Remark(Rating.WARNING, tr("No other node can host the VMs of the last nodes."), "no-other-node"))
-    if silence := silence_text(job.cluster, job.nodes):
-        doubts.append(Remark(Rating.UNKNOWN, silence, "node-silent"))
-    if job.goal in (Goal.SHUT_DOWN, Goal.FAIL_BACK):  # The forecast of a drain says this itself.
-        uncertainties = drain_uncertainties(job.cluster, vms_concerned(job.cluster, job.goal, job.nodes))
-        doubts += [Remark(Rating.UNKNOWN, sentence, "not-certain") for sentence in uncertainties[:1]]
-    return doubts
+    words = Brief(headline, Rating.GOOD, outcome=outcome, code=PROMISE, figures=(time,))
+    if CANNOT_RETURN in caveats and len(ahead) < len(moves):
+        warning = caveats[CANNOT_RETURN]
+        headline = tr("Only {moving} of {count} VMs can move back", moving=len(ahead), count=len(moves))
+        return replace(words.with_lead(replace(warning, text=headline)), outcome=warning.text)
+    return words
 
 
 # After it is sent

@@ -10,7 +10,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.job_picture import NodeMark
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
-from hvgui.gui.features.nodes.drain.answer import draft_answer
+from hvgui.gui.features.nodes.drain.answer import draft_words
 from hvgui.gui.features.nodes.drain.form import DrainForm, names_of_nodes, title_of
 from hvgui.gui.features.nodes.drain.job import DrainDraft, DrainJob, FailbackJob, Goal
 from hvgui.gui.graphs.axes import Quantity, steady_span
@@ -80,7 +80,7 @@ class DrainDialog(MovesDialog[DrainJob]):
             self.form.nodes.value = (node,)
 
     def draft_brief(self) -> Brief:
-        brief = draft_answer(self.job)
+        brief = draft_words(self.job)
         view = self.context.cluster_view
         if view is not None and view.health.caveat:
             brief = extended(brief, [Remark(Rating.IN_PROGRESS, view.health.caveat)])

@@ -23,11 +23,10 @@ from hvgui.cluster.results.brief import (
     extended,
     sentences_of,
 )
-from hvgui.cluster.results.harm import Harm
+from hvgui.cluster.results.harm import WILL_FAIL, Harm
 from hvgui.cluster.results.harm_answer import led_by_harm, redundancy_note
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast, NightFinding, Stage, VmNight
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.knowledge.assumed_figures import MIGRATION_TIMES, rests_on_stand_in
 from hvgui.cluster.rules.storage.pool_health import repair_progress
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
@@ -41,9 +40,9 @@ from hvgui.gui.model.labels.nodes import half_done_nodes, what_was_interrupted
 from hvgui.gui.model.labels.pool_states import repair_text
 from hvgui.gui.model.remaining_troubles import remaining_troubles
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.judge import judge, reasons_of
 from hvgui.lab.maintenance.headline import headline_of
-from hvgui.lab.maintenance.night_harm import harm_of_night, likely_troubles
-from hvgui.requests.core.problems import NOT_READ
+from hvgui.lab.maintenance.night_harm import ASSUMED_TIMES, MORE_RUNS, harm_of_plan, likely_troubles
 
 _STATES = {
     PlanState.RUNNING: ("Maintenance is in progress", Rating.IN_PROGRESS),
@@ -90,16 +89,18 @@ def plan_answer(planner: NightPlanner, cluster: Cluster) -> Brief:
     if unfinished is None:
         return Brief(tr("Simulating the night on a copy of the lab..."), code=PENDING)
     if planner.planning is None or planner.planning.estimate is None:
-        return Brief(tr("The chart is unfinished. The verdict follows when the whole night has been simulated."))
+        return Brief(
+            tr("The chart is unfinished. The verdict follows when the whole night has been simulated."), code=PENDING
+        )
     template = (
         "With the present loads, it would end at about {end}. Whether it works that night is still being checked."
     )
-    return Brief(tr(template, end=unfinished.clock(unfinished.night.end_ns)))
+    return Brief(tr(template, end=unfinished.clock(unfinished.night.end_ns)), code=PENDING)
 
 
 def forecast_answer(forecast: MaintenanceForecast, cluster: Cluster) -> Brief:
     """Return the answer to a plan whose night has been simulated."""
-    harm = harm_of_night(forecast.night, forecast.findings)
+    harm = harm_of_plan(forecast, cluster)
     brief = replace(_lead(forecast, harm, cluster), figures=_figures(forecast, harm))
     kinds = {finding.kind for finding in forecast.findings if finding.rating.is_trouble}
     if brief.rating is Rating.GOOD:
@@ -118,24 +119,18 @@ def _lead(forecast: MaintenanceForecast, harm: Harm, cluster: Cluster) -> Brief:
     if harm.vms:
         # The list of findings tells the lesser harm, so a remark would repeat it.
         return replace(led_by_harm(Brief("", Rating.GOOD), harm), outcome=summary, remarks=())
-    if troubles:
+    reasons = reasons_of(judge(harm))
+    if not reasons:
+        return Brief(tr("No VM would be interrupted"), Rating.GOOD)
+    reason = reasons[0]
+    headline = tr("It isn't known whether the plan works")
+    if reason.code in (MORE_RUNS, ASSUMED_TIMES):
+        headline = tr(reason.text.removesuffix("."))
+        summary = _why_not_certain(forecast)
+    elif troubles:
         headline = tr("The plan has a warning") if forecast.fits_window else tr("The plan may not fit the window")
-        return Brief(headline, Rating.WARNING, outcome=summary or troubles[0].text)
-    if gaps:
-        return Brief(tr("It isn't known whether the plan works"), outcome=summary, code=NOT_READ)
-    return _without_harm(forecast, cluster)
-
-
-def _without_harm(forecast: MaintenanceForecast, cluster: Cluster) -> Brief:
-    """Return the answer for a night that harms no VM.
-
-    It's only green once all runs are made, and on values that were read.
-    """
-    if forecast.answer != "yes" or Stage.RISKS not in forecast.stages:
-        return Brief(tr("No VM is interrupted in the first run"), outcome=_why_not_certain(forecast))
-    if rests_on_stand_in(cluster, None, *MIGRATION_TIMES):
-        return Brief(tr("With the assumed values, no VM is interrupted"))
-    return Brief(tr("No VM would be interrupted"), Rating.GOOD)
+        summary = summary or troubles[0].text
+    return Brief("", outcome=summary).with_lead(replace(reason, text=headline))
 
 
 def _why_not_certain(forecast: MaintenanceForecast) -> str:
@@ -149,11 +144,11 @@ def _why_not_certain(forecast: MaintenanceForecast) -> str:
 def _why_not(forecast: MaintenanceForecast, troubles: Sequence[NightFinding]) -> Brief:
     obstacles = [finding for finding in troubles if finding.rating is Rating.BAD]
     if obstacles and all(finding.kind is FindingKind.TOO_LONG for finding in obstacles):
-        return Brief(tr("The plan doesn't fit the window"), Rating.BAD, outcome=obstacles[0].text)
+        return Brief(tr("The plan doesn't fit the window"), Rating.BAD, outcome=obstacles[0].text, code=WILL_FAIL)
     headline = tr("This plan can't work")
     if forecast.choices.has_failure:
         headline = tr("With the simulated failure, this plan can't work")
-    return Brief(headline, Rating.BAD, outcome=forecast.headline)
+    return Brief(headline, Rating.BAD, outcome=forecast.headline, code=WILL_FAIL)
 
 
 def _figures(forecast: MaintenanceForecast, harm: Harm) -> tuple[Figure, ...]:

@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Operation
-from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.brief import Detail
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast
+from hvgui.cluster.results.maintenance_plan import MaintenanceForecast
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.jobs.backends.lab_backend import LabBackend
 from hvgui.gui.jobs.draft import Draft
@@ -32,12 +32,10 @@ from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.copy_powershell import Copyable
-from hvgui.lab.maintenance.night_harm import harm_of_night
-from hvgui.requests.core.needs import unread_warning
+from hvgui.lab.maintenance.night_harm import unread_facts
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
-from hvgui.requests.findings.gaps import finding_kind_of
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 
 if TYPE_CHECKING:
@@ -61,6 +59,8 @@ class MaintenanceDraft(Draft):
     """What the maintenance form asks for. Its one request is the maintenance itself."""
 
     forecast: MaintenanceForecast | None = None
+    harm: Harm | None = None
+    """What the judge needs of that forecast."""
     settings: tuple[Request, ...] = ()
     """Changes that the plan makes just before it."""
 
@@ -73,21 +73,7 @@ class MaintenanceDraft(Draft):
     def unknowns(self) -> tuple[Problem, ...]:
         if self.forecast is None:
             return ()
-        return tuple(
-            unread_warning(finding.text, finding.advice, finding.gap, subject=self.forecast.cluster)
-            for finding in self.forecast.findings
-            if finding.gap is not None and not finding_kind_of(finding.gap)
-        )
-
-    @cached_property
-    def harm(self) -> Harm | None:
-        """What the night does to VMs. None: it hasn't been simulated yet."""
-        return None if self.forecast is None else harm_of_night(self.forecast.night, self.forecast.findings)
-
-    def faults(self) -> tuple[Remark, ...]:
-        findings = () if self.forecast is None else self.forecast.findings
-        notes = (finding for finding in findings if finding.kind is FindingKind.NOTE)
-        return tuple(Remark(note.rating, note.text, note.kind.name.lower()) for note in notes if note.rating.is_trouble)
+        return tuple(unread_facts(self.forecast.findings))
 
     def not_checked(self, cluster: Cluster) -> tuple[str, ...]:
         del cluster
@@ -133,6 +119,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     """A rehearsal of a maintenance plan. It also sets the speed of the lab's clock, and restores it afterward."""
 
     empty_draft = MaintenanceDraft(is_checking=True)
+    is_judged = True
     send_text = "Re&hearse"
     cancel_text = "Cancel &maintenance..."
     again_text = "Plan an&other night"

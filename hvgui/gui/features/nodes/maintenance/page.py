@@ -23,6 +23,7 @@ from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.lab.maintenance.choices import plan_title, requests_of
+from hvgui.lab.maintenance.night_harm import harm_of_plan
 
 _FORM_STRETCH = 100
 
@@ -117,6 +118,7 @@ class MaintenancePage(Page):
         night = forecast.night
         return MaintenanceDraft(
             forecast=forecast,
+            harm=harm_of_plan(forecast, planning.cluster),
             settings=tuple(settings),
             requests=(maintenance,),
             obstacle=night.stopped if night.end_ns == night.start_ns else "",
