@@ -33,8 +33,7 @@ def findings_as_read(start: World, pause: Pause, *, choices: MaintenanceChoices)
 def needed_changes(in_lab: Sequence[NightFinding], as_read: Sequence[NightFinding]) -> Iterator[NightFinding]:
     """Yield a finding for each trouble that the night only lacks because of a change in the lab."""
     for trouble in new_troubles(in_lab, likely_troubles(as_read)):
-        text = (
-            f"This plan needs a change that only the lab has. In the cluster as it was read: {trouble.advised().text}"
-        )
+        text = "This plan needs a change that only the lab has."
+        text += f" In the cluster as it was read: {trouble.advised().text}"
         subject = f"{trouble.kind.value} {trouble.subject}".rstrip()
         yield NightFinding(FindingKind.ONLY_IN_LAB, Rating.WARNING, text, subject=subject)

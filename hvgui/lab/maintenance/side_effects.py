@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 from math import inf
 
-from hvgui.cluster.results.afterward import AfterwardAnswer, warnings_among
+from hvgui.cluster.results.afterward import AfterwardAnswer, ObservedAnswer, warnings_among
 from hvgui.cluster.results.afterward_answer import untold_warnings
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm_answer import HARM
@@ -17,7 +17,6 @@ from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceChoices, NightFinding
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.names import plural
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.answers.job_caveats import caveats_of_job
 from hvgui.lab.forecasts.observed.observer import Observer, Sides
@@ -110,10 +109,8 @@ class SideEffectWatch:
         yield from (caveat for caveat in caveats_of_job((plan,), warnings) if caveat.rating.is_trouble)
 
     def _as_finding(self, batch: tuple[NodeId, ...], warning: AfterwardAnswer) -> NightFinding:
-        text = f"Afterward: {warning.forecast.removeprefix('Afterward: ')}"
-        if batch:
-            away = f"{node_names(self._start.cluster, batch, 3)} {plural(len(batch), 'is', 'are')}"
-            text = f"As long as {away} out: {warning.sentence or warning.forecast}"
+        when = f"Without {node_names(self._start.cluster, batch, 3)}" if batch else "Afterward"
+        text = f"{when}: {warning.sentence if isinstance(warning, ObservedAnswer) else warning.forecast}"
         vms = tuple(vm for vm in warning.vms if vm in self._start.cluster.vms)
         return NightFinding(FindingKind.SIDE_EFFECT, Rating.WARNING, text, nodes=batch, vms=vms, subject=warning.code)
 

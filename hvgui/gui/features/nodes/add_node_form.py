@@ -12,8 +12,8 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
-from hvgui.cluster.results.brief import PENDING, Detail, Remark
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.results.validation import ValidationFinding, ValidationReport, Verdict
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
@@ -348,42 +348,28 @@ class AddNodeForm(JobForm):
         self.recheck()
 
     def _validation(self) -> tuple[tuple[Remark, ...], tuple[str, ...]]:
-        """Return the findings of the validation, and the lines behind its link."""
+        """Return the notes on the validation, and the lines behind its link. The trial warns of the same causes."""
         if self.report is None:
-            waiting = Remark(
-                Rating.UNKNOWN, self._not_validated or tr("Validating the cluster with this server..."), PENDING
-            )
-            if not self._server.adds:
-                return (), ()
-            return (waiting,), ()
+            waiting = self._not_validated or tr("Validating the cluster with this server...")
+            return ((Remark(NEUTRAL, waiting),) if self._server.adds else ()), ()
         failed = _first_findings(self.report, Verdict.FAILED)
         warned = _first_findings(self.report, Verdict.WARNING)
         newly_failed = _first_findings(self.report, Verdict.FAILED, self._old_failures)
-        remarks = [
-            Remark(Rating.BAD, tr("Validation failed. {finding}", finding=line), "validation-failed")
-            for line in newly_failed
-        ]
+        notes = [tr("Validation failed. {finding}", finding=line) for line in newly_failed]
         if failed and not newly_failed:
-            words = tr("Validation fails with or without this server. {finding}", finding=failed[0])
-            remarks.append(Remark(Rating.IN_PROGRESS, words))
+            notes.append(tr("Validation fails with or without this server. {finding}", finding=failed[0]))
         newly_warned = _first_findings(self.report, Verdict.WARNING, ignored_tests=self._old_warned_tests)
-        remarks += [Remark(Rating.WARNING, line, "validation-warns") for line in newly_warned]
+        notes += newly_warned
         if warned and not newly_warned and not failed:
             tests = list_names([title.removeprefix("Validate ") for title in _warned_tests(self.report)])
-            words = tr("Validation warns with or without this server: {tests}.", tests=tests)
-            remarks.append(Remark(Rating.IN_PROGRESS, words))
-        passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
+            notes.append(tr("Validation warns with or without this server: {tests}.", tests=tests))
+        passed = tr("The cluster passes validation with this server.")
         if self.report.is_in_doubt:
-            remarks.append(
-                Remark(
-                    Rating.UNKNOWN,
-                    tr("Validation is incomplete, because parts of the cluster weren't read."),
-                    "validation-incomplete",
-                )
-            )
+            notes.append(tr("Validation is incomplete, because parts of the cluster weren't read."))
         elif self.report.counts[Verdict.NOT_CHECKED]:
-            passed = Remark(Rating.GOOD, tr("With this server, the cluster passes the tests that could be checked."))
-        return tuple(remarks or (passed,)), (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
+            passed = tr("With this server, the cluster passes the tests that could be checked.")
+        remarks = tuple(Remark(NEUTRAL, note) for note in notes or (passed,))
+        return remarks, (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
 
 
 def _failures(report: ValidationReport) -> list[ValidationFinding]:

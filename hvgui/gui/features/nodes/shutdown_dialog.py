@@ -9,7 +9,8 @@ import numpy as np
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import StopAction
-from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, extended, sentences_of
+from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, sentences_of
+from hvgui.cluster.results.harm import WILL_FAIL
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
@@ -100,20 +101,21 @@ class ShutdownJob(RequestJob):
         forecast = self._lab_forecast
         if self.phase is not JobPhase.DRAFTING or forecast is None or not self.forecast.is_current:
             return super().answer()
-        told = forecast.brief or Brief(forecast.message, Rating.BAD)
-        if forecast.result == "succeeded" and forecast.duration_seconds is not None:
-            count = sum(vm.state.holds_memory for vm in self.cluster.vms.values())
-            figures = (
+        told = forecast.brief or Brief(forecast.message, Rating.BAD, code=WILL_FAIL)
+        if forecast.result != "succeeded" or forecast.duration_seconds is None:
+            return with_guesses(told, self.cluster)
+        count = sum(vm.state.holds_memory for vm in self.cluster.vms.values())
+        words = Brief(
+            tr("{cluster} can be shut down", cluster=self.cluster.name),
+            Rating.GOOD,
+            details=(Detail(WHY, sentences_of(forecast.message)), *told.details),
+            outcome=tr("Its VMs are unavailable until you start it again."),
+            figures=(
                 whole_time(forecast.duration_seconds.middle, forecast.time_range),
                 Figure(f"{count:,}", counted(count, "VM stops", "VMs stop")),
-            )
-            headline = tr("{cluster} can be shut down", cluster=self.cluster.name)
-            brief = Brief(
-                headline, Rating.GOOD, outcome=tr("Its VMs are unavailable until you start it again."), figures=figures
-            )
-            why = Detail(WHY, sentences_of(told.outcome or told.sentence))
-            told = extended(brief, told.reasons, (why, *told.details))
-        return with_guesses(told, self.cluster)
+            ),
+        )
+        return with_guesses(words, self.cluster)
 
     def activity(self) -> str:
         return tr("{cluster} is shutting down.", cluster=self.cluster.name)

@@ -60,9 +60,7 @@ def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:
     if harm is NO_HARM:
         harm = untried_harm(draft.requests, draft.warnings)
     harm = replace(harm, caveats=(*caveats_of(draft.on_files), *harm.caveats))
-    preview = job.forecast.preview if job.forecast.is_current else None
-    worse = Assessment() if preview is None else preview.consequences
-    return with_left_out(harm, job.cluster, draft.partial_refusals), worse
+    return with_left_out(harm, job.cluster, draft.partial_refusals), job.forecast_consequences()
 
 
 def _while_waiting(words: Brief) -> Brief:

@@ -6,18 +6,25 @@ The times that users read come from trying the plan on a copy of the simulation,
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.afterward import THE_CLUSTER, MarginKey, StandingQuestion
 from hvgui.cluster.results.balance_plan import BalancePlan, LoadBasis, PlannedMove
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.harm import Harm
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import list_names
 from hvgui.engine.balancing.planner import ProgressCallback, Wish, plan
 from hvgui.engine.balancing.score import present_loads, usual_loads
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.forecasts.answers.finding_remarks import caveats_of_many_moves
+from hvgui.lab.forecasts.answers.finding_remarks import caveats_of_many_moves, finding_warnings
+from hvgui.lab.forecasts.answers.job_caveats import with_doubts
 from hvgui.lab.forecasts.trial.job_trial import JobTrial
+from hvgui.requests.core.problems import NOT_READ
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 __all__ = [
@@ -49,7 +56,7 @@ def plan_balance(
 def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: ProgressCallback) -> BalancePlan:
     """Return the plan with the times that its moves have on a copy of the simulation."""
     if not estimated.moves:
-        return estimated
+        return replace(estimated, harm=Harm(caveats=tuple(caveats_of_plan(world.cluster, estimated))))
     requests = [request_for_move(move) for move in estimated.moves]
     trial = JobTrial(world.fork(), requests, Recorder(), start=world)
     steps = 0
@@ -71,8 +78,25 @@ def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: Pro
     assessment = estimated.assessment
     if any(move.task is None for move in moves):
         assessment = replace(assessment, assumed=(*assessment.assumed, _ESTIMATED))
-    harm = replace(trial.find_harm(is_late), caveats=caveats_of_many_moves(trial.problems))
+    untried = (request_for_move(move) for move in moves if move.task is None)
+    problems = with_doubts(world.cluster, requests, (*trial.problems, *finding_warnings(world.cluster, untried)))
+    caveats = (*caveats_of_plan(world.cluster, estimated), *caveats_of_many_moves(problems))
+    harm = replace(trial.find_harm(is_late), caveats=caveats)
     return replace(estimated, moves=tuple(moves), seconds=seconds, assessment=assessment, harm=harm)
+
+
+def caveats_of_plan(cluster: Cluster, plan: BalancePlan) -> Iterator[Remark]:
+    """Yield what the planner doesn't know, and the failover that its plan ends."""
+    for unknown in plan.assessment.unread_facts:
+        yield Remark(Rating.UNKNOWN, unknown.forecast, NOT_READ)
+    if plan.doubt:
+        text = f"The effect of a node failure is unknown: {plan.doubt}."
+        yield Remark(Rating.UNKNOWN, text, "failover-unknown", THE_CLUSTER)
+    elif lost := [cluster.nodes[row.node].name for row in plan.nodes if row.covered_before and not row.covered_after]:
+        # Unlike that of a drain, this loss has no end.
+        text = f"The cluster will no longer survive the failure of {list_names(lost, word='or')}."
+        question = StandingQuestion.FAILOVER
+        yield Remark(Rating.WARNING, text, question.value, THE_CLUSTER, MarginKey(question))
 
 
 def _try_round(trial: JobTrial, moves: Sequence[PlannedMove], is_late: Callable[[], bool]) -> tuple[PlannedMove, ...]:

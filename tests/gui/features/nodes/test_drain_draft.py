@@ -3,16 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from types import SimpleNamespace
-from typing import Any
 
 import pytest
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.features.nodes.drain.answer import _doubts
-from hvgui.gui.features.nodes.drain.job import DrainDraft, Goal
+from hvgui.gui.features.nodes.drain.job import DrainDraft
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.requests.core.problems import Problem
@@ -33,12 +29,6 @@ def test_checks_give_no_all_clear_when_another_node_is_unread(cluster: Cluster) 
     lines = DrainDraft(checks=(CheckedRequest(DrainNode(NodeId(1)), ()),)).what_was_checked(cluster).lines
     assert "This forecast isn't certain, because HV3 couldn't be read." in lines
     assert not any("all checks passed" in line for line in lines)
-
-
-@pytest.mark.parametrize("goal", [Goal.SHUT_DOWN, Goal.FAIL_BACK])
-def test_answer_is_doubted_when_its_forecast_is_not_that_of_a_drain(cluster: Cluster, goal: Goal) -> None:
-    job: Any = SimpleNamespace(cluster=cluster, nodes=(NodeId(1),), goal=goal)
-    assert [remark.rating for remark in _doubts(job)] == [Rating.UNKNOWN]
 
 
 @pytest.mark.parametrize("fault", ["role-locked", "pass-through", "chain-broken", "missing-iso"])

@@ -33,6 +33,6 @@ def test_unfinished_plan_names_only_what_keeps_it_from_being_green(first_run):
 def test_lesser_harm_is_not_repeated_below_the_findings(first_run, monkeypatch):
     down = VmHarm(VmId(0), "VM00", HarmKind.STOP, 0, 60.0)
     noticed = VmHarm(VmId(1), "VM01", HarmKind.POSSIBLE_BLACKOUT, 0, 11.0)
-    monkeypatch.setattr(answer, "harm_of_night", lambda *_: Harm((down, noticed)))
+    monkeypatch.setattr(answer, "harm_of_plan", lambda *_: Harm((down, noticed)))
     brief = answer.forecast_answer(*first_run)
     assert (brief.sentence, brief.remarks) == ("VM00 would be down", ())

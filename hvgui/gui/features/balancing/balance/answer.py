@@ -25,7 +25,6 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import time_left_figures, with_moves
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.answers.finding_remarks import caveats_of_many_moves
 from hvgui.requests.core.problems import blockers, vm_names
 
 _MAX_PROBLEMS = 50
@@ -49,16 +48,15 @@ def _before(job: BalanceJob) -> Brief:
     draft = job.draft
     if draft.failure:
         return Brief(draft.failure, Rating.BAD)
+    refusals = remarks_of(blockers(draft.problems)[:_MAX_PROBLEMS], Assessment())
     if draft.tip is not None:
         brief = tip_brief(job.cluster, draft.tip, job.bridge.time_ns)
         if draft.requests:
             brief = replace(brief, figures=(whole_time(job.forecast_seconds, job.forecast_range),))
-        return extended(brief, remarks_of(draft.problems, Assessment()))
+        return extended(brief, refusals)
     if draft.plan is None or draft.is_checking:
         return Brief(tr("Looking for migrations that would help..."), code=PENDING)
-    problems = blockers(draft.problems) or (*draft.problems, *draft.later_warnings)
-    remarks = caveats_of_many_moves(list(dict.fromkeys(problems))[:_MAX_PROBLEMS])
-    return extended(plan_brief(job.cluster, draft.plan), remarks)
+    return extended(plan_brief(job.cluster, draft.plan), refusals)
 
 
 def tip_brief(cluster: Cluster, tip: Tip, now_ns: int) -> Brief:

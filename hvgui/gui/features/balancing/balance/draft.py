@@ -10,10 +10,9 @@ from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.answers.finding_remarks import finding_warnings
 from hvgui.lab.forecasts.nodes.balancing import request_for_move
 from hvgui.requests.balancing.load_balancing import ImplementTip
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import blockers
 
 _ONLY_IN_LAB = "hvgui doesn't run a plan on a real cluster. Migrate its VMs yourself, or copy its PowerShell."
 
@@ -28,8 +27,6 @@ class BalanceDraft(Draft):
     tip: Tip | None = None
     failure: str = ""
     """Why there is no plan."""
-    later_warnings: tuple[Problem, ...] = ()
-    """The findings that endanger the rounds after the first."""
 
     @property
     def rounds(self) -> int:
@@ -42,7 +39,6 @@ def draft_of_plan(plan: BalancePlan, cluster: Cluster) -> BalanceDraft:
     requests = tuple(map(request_for_move, plan.moves))
     first_round = map(request_for_move, plan.round_of(1))
     checks = tuple(CheckedRequest(request, request.check(cluster)) for request in first_round)
-    later_rounds = (request_for_move(move) for move in plan.moves if move.round > 1)
     obstacle = ""
     if not plan.moves:
         obstacle = tr("There are no virtual machines to migrate.")
@@ -53,7 +49,6 @@ def draft_of_plan(plan: BalancePlan, cluster: Cluster) -> BalanceDraft:
         plan=plan,
         requests=requests,
         checks=checks,
-        later_warnings=tuple(finding_warnings(cluster, later_rounds)),
         obstacle=obstacle,
         why_only_in_lab=tr(_ONLY_IN_LAB),
     )

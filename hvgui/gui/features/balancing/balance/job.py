@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Signal
 
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.time_range import TimeRange
@@ -44,6 +45,7 @@ class BalanceJob(Job[BalanceDraft]):
     """Runs a balancing plan. Each move is a part, and those of later rounds stay `SENT` until their turn."""
 
     empty_draft = BalanceDraft(is_checking=True)
+    is_judged = True
     send_text = "&Balance"
     cancel_text = "&Cancel migration"
     again_text = "&Plan again"
@@ -121,6 +123,11 @@ class BalanceJob(Job[BalanceDraft]):
         if self.draft.tip is None and self.draft.plan is not None:
             return self.draft.plan.harm
         return super().forecast_harm()
+
+    def forecast_consequences(self) -> Assessment:
+        if self.draft.tip is None and self.draft.plan is not None:
+            return self.draft.plan.assessment
+        return super().forecast_consequences()
 
     def parts_of_round(self, number: int) -> list[tuple[PlannedMove, JobPart]]:
         """Return the moves of a round with their parts."""

@@ -7,11 +7,9 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance
 from hvgui.cluster.results.brief import WHY, Brief, Detail, Remark, extended, rests_on, sentences_of
-from hvgui.cluster.results.harm_answer import remarks_on_job
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
@@ -21,7 +19,7 @@ from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.core.problems import NOT_READ
+from hvgui.lab.forecasts.judge import judge
 from hvgui.requests.core.request import vm_name
 
 _MAX_LEFT_OUT = 100
@@ -45,19 +43,9 @@ class _LoadChange(NamedTuple):
 
 
 def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
-    """Return what the plan achieves, and the problems that remain."""
+    """Return what the plan achieves. The judge adds the problems that remain."""
     brief = _with_moves(cluster, plan) if plan.moves else _without_moves(cluster, plan)
-    remarks = _remaining_problems(plan)
-    remarks += (Remark(Rating.UNKNOWN, unknown.forecast, NOT_READ) for unknown in plan.assessment.unread_facts)
-    if plan.doubt:
-        remarks.append(
-            Remark(
-                Rating.UNKNOWN,
-                tr("The effect of a node failure is unknown: {doubt}.", doubt=plan.doubt),
-                "failover-unknown",
-                THE_CLUSTER,
-            )
-        )
+    remarks = _notes_on_old_flaws(plan)
     scores = tr("It goes from {before} to {after}.", before=f"{plan.score_before:.4f}", after=f"{plan.score_after:.4f}")
     is_gain = bool(plan.moves) and plan.policy is Policy.PACK  # The quiet line has it then.
     if not is_gain and (emptied := emptied_text(cluster, plan)):
@@ -69,32 +57,31 @@ def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
         Detail("Score", (*sentences_of(tr(_SCORE_EXPLANATION)), scores)),
         rests_on(plan.assessment),
     )
+    if not plan.moves:
+        # A draft without requests isn't rated, but what is wrong with the cluster still has to be told.
+        judgment = judge(plan.harm, plan.assessment)
+        remarks += (line for line in (judgment.lead, *judgment.remarks) if line.text)
     return extended(brief, remarks, details)
 
 
-def _remaining_problems(plan: BalancePlan) -> list[Remark]:
+def _notes_on_old_flaws(plan: BalancePlan) -> list[Remark]:
     """N-1 capacity that is missing anyway is no price of the plan."""
     was_missing = not all(row.covered_before for row in plan.nodes)
     loses_cover = any(row.covered_before and not row.covered_after for row in plan.nodes)
     is_missing_anyway = was_missing and not loses_cover and plan.assessment.n_minus_1 == "no"
     if not plan.moves or plan.doubt or not is_missing_anyway:
-        return remarks_on_job(plan.assessment)
-    remarks = remarks_on_job(plan.assessment.without(Aspect.N_MINUS_1))
-    for statement in plan.assessment.about(Aspect.N_MINUS_1):
-        text = tr("{why} It has none without the plan either.", why=statement.sentence)
-        remarks.append(Remark(Rating.IN_PROGRESS, text))
-    return remarks
+        return []
+    template = "{why} It has none without the plan either."
+    statements = plan.assessment.about(Aspect.N_MINUS_1)
+    return [Remark(NEUTRAL, tr(template, why=statement.sentence), *statement.key) for statement in statements]
 
 
 def _with_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
     headline = tr("The load can be balanced")
     if plan.policy is Policy.PACK:
         headline = counted(len(plan.emptied), "{count} node can be emptied", "{count} nodes can be emptied")
-    price = _lost_cover_text(cluster, plan)
-    # Unlike that of a drain, this loss has no end.
-    remarks = (Remark(Rating.WARNING, price, "loses-failover", THE_CLUSTER),) if price else ()
     figures = (whole_time(plan.seconds, range_of_moves(cluster, plan.moves, plan.seconds)),)
-    return extended(Brief(headline, Rating.GOOD, outcome=_gain_text(cluster, plan), figures=figures), remarks)
+    return Brief(headline, Rating.GOOD, outcome=_gain_text(cluster, plan), figures=figures)
 
 
 def _without_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
@@ -109,13 +96,6 @@ def _without_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
     if plan.policy is Policy.PACK:
         return Brief(tr("No node can be emptied"), Rating.GOOD, outcome=tr("The others don't have enough capacity."))
     return Brief(tr("The cluster is balanced"), Rating.GOOD, outcome=tr("No migration would improve it noticeably."))
-
-
-def _lost_cover_text(cluster: Cluster, plan: BalancePlan) -> str:
-    lost = [cluster.nodes[row.node].name for row in plan.nodes if row.covered_before and not row.covered_after]
-    if plan.doubt or not lost:
-        return ""
-    return tr("The cluster will no longer survive the failure of {nodes}.", nodes=list_names(lost, word="or"))
 
 
 def _effort_text(cluster: Cluster, plan: BalancePlan) -> str:

@@ -46,6 +46,7 @@ from hvgui.gui.style.settings import remember, remembered_bytes
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import link_button, push_button
+from hvgui.lab.forecasts.judge import reasons_of
 
 _GEOMETRY_KEY = "maintenance/geometry"
 _SIZE = QSize(1180, 780)
@@ -216,7 +217,11 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
     def brief(self) -> Brief:
         if self._shown_night is not None:
             return transcript_answer(self._shown_night, self.job.cluster.name)
-        return super().brief()
+        brief = super().brief()
+        if self.job.phase is not JobPhase.DRAFTING:
+            return brief
+        # The list of findings tells the lesser reasons, with their ways out.
+        return brief.without(reasons_of(brief).__contains__)
 
     def draft_brief(self) -> Brief:
         forecast = self.planner.forecast

@@ -36,6 +36,7 @@ from hvgui.lab.maintenance.night_harm import unread_facts
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
+from hvgui.requests.findings.gaps import finding_kind_of
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 
 if TYPE_CHECKING:
@@ -73,7 +74,9 @@ class MaintenanceDraft(Draft):
     def unknowns(self) -> tuple[Problem, ...]:
         if self.forecast is None:
             return ()
-        return tuple(unread_facts(self.forecast.findings))
+        # Reading again doesn't cure a fault.
+        gaps = [finding for finding in self.forecast.findings if finding.gap and not finding_kind_of(finding.gap)]
+        return tuple(unread_facts(gaps))
 
     def not_checked(self, cluster: Cluster) -> tuple[str, ...]:
         del cluster
