@@ -299,6 +299,8 @@ class BadState(enum.Enum):
     MAC_DUPLICATE = "mac duplicate"
     MIGRATION_FAILED = "migration failed"
     VM_BUSY = "vm busy"
+    VM_IN_TRANSITION = "vm in transition"
+    """It was read between two states, such as Stopping. One reading can't tell whether it's stuck there."""
     VM_SHORT_OF_MEMORY = "vm short of memory"
     SAN_PATHS_LOST = "san paths lost"
     SAN_LUN_MISSING = "san lun missing"

@@ -35,6 +35,7 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     addresses: tuple[str, ...] | None = None
     """Empty: the guest has reported none."""
     heartbeat: GuestHeartbeat | None = None
+    """After another boot, it only tells whether the guest has that service: see `VirtualMachine.heartbeat`."""
     uptime_seconds: int | None = None
     """The uptime at the moment when the inventory was read."""
     started_ns: int | None = None

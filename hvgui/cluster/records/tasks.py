@@ -42,6 +42,7 @@ class TaskKind(enum.Enum):
     EXPAND_DISK = "expand-disk"
     MEMORY_RESTART = "restart-with-memory"
     RESTART = "restart"
+    RESIZE = "resize-vm"
 
     @property
     def is_migration(self) -> bool:
@@ -57,7 +58,12 @@ class TaskKind(enum.Enum):
     @property
     def restarts_vm(self) -> bool:
         """Return whether the task shuts its VM down, and starts it again."""
-        return self in (TaskKind.RESTART, TaskKind.MEMORY_RESTART)
+        return self is TaskKind.RESTART or self.restarts_for_change
+
+    @property
+    def restarts_for_change(self) -> bool:
+        """Return whether the task restarts its VM only because a setting can't be changed while it runs."""
+        return self in (TaskKind.MEMORY_RESTART, TaskKind.RESIZE)
 
     @property
     def creates_vm(self) -> bool:
@@ -214,6 +220,13 @@ class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """None: it's on shared storage, or on a drive that wasn't read."""
 
 
+class VmSize(msgspec.Struct, frozen=True, gc=False):
+    """The startup memory and the virtual processors that a VM is to get. 0: as it is."""
+
+    memory_bytes: int
+    vcpus: int
+
+
 class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """One task. `message` describes its progress, or why it finished as it did."""
 
@@ -237,6 +250,8 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     added_disks: AddedDisks | None = None
     new_memory: MemorySettings | None = None
     """The settings that a restart applies, unless that was canceled."""
+    new_size: VmSize | None = None
+    """The size that a resize applies while the VM is off."""
     origin: ImportOrigin | None = None
     storage_work: tuple[StorageWork, ...] = ()
     """Only the work whose speed is a guess. A lab that wasn't imported has none."""

@@ -13,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import (
@@ -21,6 +22,7 @@ from hvgui.cluster.records.vms import (
     configuration_file,
     reserves_memory_file,
 )
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 
@@ -206,7 +208,16 @@ def moving(
 def draining(cluster: Cluster, nodes: Collection[NodeId], *, is_live: bool = True) -> list[Effect]:
     """Return the effects of emptying nodes, one after the other."""
     moves = moving(leaving_vms(cluster, nodes), nodes, drain_targets(cluster, nodes), is_live=is_live)
+    if stuck := _not_stopped_yet(cluster, nodes):
+        moves = [*moves, Effect(RequestAction.MOVE_AWAY, stuck, nodes)]
     return [Effect(RequestAction.DRAIN, (), nodes), *moves]
+
+
+def _not_stopped_yet(cluster: Cluster, nodes: Collection[NodeId]) -> list[VirtualMachine]:
+    """Return the clustered VMs that are saved or off in the lab, although they were read on their way there."""
+    in_transition = (cluster.vms.get(vm) for vm in sorted(vms_with(cluster, BadState.VM_IN_TRANSITION)))
+    on_nodes = (vm for vm in in_transition if vm is not None and vm.owner in nodes)
+    return [vm for vm in on_nodes if vm.highly_available and not vm.state.holds_memory]
 
 
 def drain_targets(cluster: Cluster, nodes: Collection[NodeId]) -> list[NodeId]:

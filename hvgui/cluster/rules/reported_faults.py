@@ -17,3 +17,9 @@ def faults_of(cluster: Cluster, kind: BadState) -> list[ReportedFault]:
 def vms_with(cluster: Cluster, kind: BadState) -> frozenset[VmId]:
     """Return the VMs with a fault of one kind, even those that are gone."""
     return frozenset(fault.vm for fault in faults_of(cluster, kind) if fault.vm is not None)
+
+
+def is_of_ended_boot(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether a fault is what a heartbeat has said of a guest that has been stopped since."""
+    is_from_heartbeat = fault.kind in (BadState.GUEST_SILENT, BadState.GUEST_APPLICATION)
+    return is_from_heartbeat and fault.vm is not None and not cluster.vms[fault.vm].is_running_as_read

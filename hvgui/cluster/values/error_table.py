@@ -357,7 +357,7 @@ _OF_ERROR_CLASSES = (
         CausePlace.VM,
         key="wrong-state",
         cause="the VM's state didn't allow this",
-        confirmed_by=("wrong-state", "vm-not-off", "busy", "vm-busy", "merging", "backing-up"),
+        confirmed_by=("wrong-state", "vm-not-off", "busy", "vm-busy", "vm-in-transition", "merging", "backing-up"),
         error_classes=("InvalidState",),
         cure="Check who else is working on the VM, and wait until any backup or merge has finished.",
     ),

@@ -401,6 +401,7 @@ _RUNNING_TITLES = {
     TaskKind.SHUT_DOWN: "{vm} is shutting down",
     TaskKind.SAVE: "{vm} is being saved",
     TaskKind.RESTART: "{vm} is restarting",
+    TaskKind.RESIZE: "{vm} is restarting with another size",
 }
 _MEANINGS = {
     Phase.QUEUED: "It begins when other tasks have finished.",

@@ -107,8 +107,8 @@ def _heartbeat(view: ClusterView, vm: VirtualMachine) -> FactValue:
         return _unknown()
     if IntegrationService.HEARTBEAT in vm.services_off:
         heartbeat = GuestHeartbeat.DISABLED
-    elif vm.reported.heartbeat is not None:
-        heartbeat = vm.reported.heartbeat
+    elif vm.heartbeat is not None:
+        heartbeat = vm.heartbeat
     elif is_imported(view.cluster):
         return _unknown()
     elif vm.guest.integration_components:

@@ -171,7 +171,7 @@ def shrink_requests(cluster: Cluster, advice: OversizedVm) -> Iterator[Request]:
         # 0 leaves a value as it is.
         new_bytes = size_bytes if resizes_memory else 0
         new_vcpus = advice.enough_vcpus if shrinks_processors else 0
-        yield ResizeVm(vm.id, new_bytes, new_vcpus)
+        yield ResizeVm(vm.id, new_bytes, new_vcpus, skips_restart=True)
     if shrinks_processors:
         # Fewer processors do the same work, and the guest wants the same memory.
         factor = vm.vcpus / advice.enough_vcpus

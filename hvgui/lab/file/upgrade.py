@@ -35,6 +35,7 @@ from hvgui.lab.file.schema import (
     checksum,
     create_tables,
     decompress_state,
+    has_valid_checksum,
     table_names,
     version_of,
 )
@@ -44,6 +45,7 @@ from hvgui.requests.catalogue import AnyRequest
 FIRST_STEP_SECONDS = 30
 """The interval between rows of the graph history in version 1."""
 Row = tuple[Any, ...]
+_RESIZE = "resize-vm"
 
 
 def upgrade_in_memory(connection: sqlite3.Connection, version: int) -> sqlite3.Connection:
@@ -209,6 +211,33 @@ def _from_15_to_16(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
             new.execute(INSERT_EVENT, finder.converted_row(row))
 
 
+def _from_16_to_17(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """In version 17, a resize takes the time of its restart. The stored ones took none."""
+    for table in table_names(16):
+        if table == "command":
+            commands = map(with_instant_resize, old.execute("SELECT * FROM command"))
+            new.executemany("INSERT INTO command VALUES (?, ?, ?, ?, ?, ?, ?)", commands)
+        else:
+            _copy_table(old, new, table)
+
+
+def with_instant_resize(command: Row) -> Row:
+    """Return the row of a command, in which a resize from before version 17 skips its restart.
+
+    The commands after it would otherwise find their VM busy. Any other row, and a damaged one, stays as it is.
+    """
+    stored = command[5]
+    if not isinstance(stored, bytes) or _RESIZE.encode() not in stored or not has_valid_checksum(command):
+        return command
+    try:
+        request = msgspec.msgpack.decode(stored, type=dict[str, object])
+    except msgspec.MsgspecError:
+        return command
+    if request.get("do") != _RESIZE or "skips_restart" in request:
+        return command
+    return _with_checksum((*command[:5], msgspec.msgpack.encode(request | {"skips_restart": True})))
+
+
 def _first_and_last_cluster(old: sqlite3.Connection) -> Iterator[Cluster]:
     """Yield those that can be read. Whoever needs a damaged state reports that."""
     states = old.execute(
@@ -235,6 +264,7 @@ STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
     1: _from_1_to_2,
     5: _from_5_to_6,
     15: _from_15_to_16,
+    16: _from_16_to_17,
 }
 """The migration from an older version to the next. Any other version has only added tables or kinds of records."""
 

@@ -13,7 +13,7 @@ from math import ceil, isnan, nan
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFault, Topic
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
@@ -27,6 +27,8 @@ from hvgui.lab.importing.polled_memory import with_polled_memory
 
 _NS_PER_MS = 1_000_000
 _UNBOOTED = (VmState.OFF, VmState.CRITICAL)
+_TRANSITIONS = {VmState.STARTING: "Starting", VmState.STOPPING: "Stopping", VmState.SAVING: "Saving"}
+"""The states of a poll in which a VM can be stuck, with their names in Hyper-V."""
 
 
 def with_reading(
@@ -63,7 +65,7 @@ def with_reading(
     if record.is_standalone:
         drives = tuple(_updated_drive(drive, volumes.get(drive.name.casefold())) for drive in record.node_drives)
         present = replace(present, node_drives=drives)
-    present = with_polled_memory(present, reading)
+    present = _with_transitions(with_polled_memory(present, reading), reading)
     if record.gaps.is_partial:
         present = _with_measured_memory(present, reading)
     present = _with_witness(_without_rules_on_removed(present, record), reading.witness_is_online)
@@ -75,6 +77,22 @@ def with_reading(
     if gaps:
         return replace(present, gaps=replace(present.gaps, gaps=(*gaps, *present.gaps.gaps)))
     return present
+
+
+def _with_transitions(record: ClusterRecord, reading: LightReading) -> ClusterRecord:
+    """Let the poll say which VMs are between two states. The full reading only holds for those that it lacks."""
+    earlier = [fault for fault in record.gaps.faults if fault.kind is BadState.VM_IN_TRANSITION]
+    if not earlier and not any(read.state in _TRANSITIONS for read in reading.vms):
+        return record
+    answered = {read.id for read in reading.vms if read.state is not None and not read.is_last_known}
+    cleared = {vm.id for vm in record.vms if vm.guid.lower() in answered or vm.state in _TRANSITIONS}
+    faults = [fault for fault in record.gaps.faults if fault not in earlier or fault.vm not in cleared]
+    faults += (
+        ReportedFault(BadState.VM_IN_TRANSITION, vm=vm.id, part=_TRANSITIONS[vm.state])
+        for vm in record.vms
+        if vm.state in _TRANSITIONS
+    )
+    return replace(record, gaps=replace(record.gaps, faults=tuple(faults)))
 
 
 def _with_measured_memory(record: ClusterRecord, reading: LightReading) -> ClusterRecord:

@@ -16,7 +16,7 @@ CHECKPOINT: JobConditions[TakeSnapshot] = JobConditions(
             "The VM isn't busy, or between two states",
             Handling.REFUSES,
             "Wait.",
-            codes=("wrong-state", "vm-not-off", "busy", "vm-busy"),
+            codes=("wrong-state", "vm-not-off", "busy", "vm-busy", "vm-in-transition"),
         ),
         Condition(
             "C2",

@@ -162,10 +162,10 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
     ),
     Condition(
         "M13",
-        "The VM isn't being backed up",
+        "The VM isn't being backed up, or stuck between two states",
         Handling.WARNS,
         "Wait. The script checks again before it moves the VM.",
-        codes=("vm-busy",),
+        codes=("vm-busy", "vm-in-transition"),
         applies=_is_real,
     ),
     Condition(

@@ -16,7 +16,7 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
             "The VM is running or off, and isn't busy",
             Handling.REFUSES,
             "Start it, or wait.",
-            codes=("wrong-state", "vm-not-off", "busy", "vm-busy"),
+            codes=("wrong-state", "vm-not-off", "busy", "vm-busy", "vm-in-transition"),
         ),
         Condition(
             "S2",

@@ -57,6 +57,7 @@ FORCED_SHUTDOWN = "forced-shutdown"
 """The codes of two warnings about lost data that only concern what a guest hasn't stored."""
 MAXIMUM_ABOVE_NODE = "maximum-above-node"
 REDIRECTED_BY_REFS = "redirected-by-refs"
+REDIRECTED_SHARED_DISK = "redirected-shared-disk"
 """Only a note, because that is the usual way of such a volume. The trial tells whether the guest then starves."""
 PEAK_ABOVE_MEANS = "peak-above-means"
 CHECKPOINT_MEMORY = "checkpoint-memory"
@@ -212,6 +213,7 @@ _DOING = {
     TaskKind.STORAGE_MIGRATION: "is moving its storage",
     TaskKind.EXPAND_DISK: "is expanding a disk",
     TaskKind.RESTART: "is restarting",
+    TaskKind.RESIZE: "is restarting with another size",
     TaskKind.MEMORY_RESTART: "is restarting with other memory settings",
 }
 

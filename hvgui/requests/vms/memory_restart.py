@@ -4,20 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from msgspec.structs import replace
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import IntegrationService, MemorySettings
-from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.effects import (
     Effect,
     restarting_with_memory,
 )
 from hvgui.cluster.rules.knowledge.corrected_records import resized
-from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
 from hvgui.cluster.rules.vms.partners import Stop
-from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.memory.memory_checks import rounded_settings
@@ -32,7 +28,7 @@ from hvgui.requests.core.traits import VmStop
 from hvgui.requests.findings.request_warnings import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from hvgui.requests.vms.restart_steps import Restart
+from hvgui.requests.vms.restart_steps import Restart, after_shutdown, put_with_file, turned_off
 
 
 class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
@@ -66,7 +62,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         problems = self._try_on(scratch)
         if not blockers(problems):
             return problems
-        _put_with_file(scratch, running)
+        put_with_file(scratch, running)
         return unless_guessed(scratch, problems, self.try_on)
 
     def _try_on(self, scratch: Cluster) -> tuple[Problem, ...]:
@@ -75,7 +71,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
         # The advice of a finding is that for the VM as it is now, while it runs.
         warnings = with_findings(self, scratch, ())
         off = turned_off(scratch.vms[self.vm])
-        _put_with_file(scratch, off)
+        put_with_file(scratch, off)
         problems = self._problems_while_off(scratch, off)
         if blockers(problems):
             return problems
@@ -123,27 +119,6 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
             return refusals
         stopped = after_shutdown(cluster, self.vm)
         return obstacles(self._problems_while_off(stopped, stopped.vms[self.vm]))
-
-
-def after_shutdown(cluster: Cluster, vm: VmId) -> Cluster:
-    """Return a copy of the cluster in which a VM is off, to check what is to follow its shutdown."""
-    scratch = cluster.fork()
-    _put_with_file(scratch, turned_off(scratch.vms[vm]))
-    return scratch
-
-
-def _put_with_file(scratch: Cluster, vm: VirtualMachine) -> None:
-    """Change a VM's record, and the space that its memory file takes."""
-    old_bytes = memory_file_bytes(scratch.profile, scratch.vms[vm.id])
-    new_bytes = memory_file_bytes(scratch.profile, vm)
-    scratch.put(vm)
-    if place := memory_file_place(scratch, vm):
-        put_used_bytes(scratch, place, new_bytes - old_bytes)
-
-
-def turned_off(vm: VirtualMachine) -> VirtualMachine:
-    """Return the record of a VM as it is after its shutdown."""
-    return replace(vm, state=VmState.OFF, assigned_bytes=0)
 
 
 class CancelMemoryChange(CancelRequest, frozen=True, tag="cancel-memory-change"):

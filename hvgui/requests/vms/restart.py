@@ -17,8 +17,8 @@ from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.traits import VmStop
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, VmRequest
 from hvgui.requests.vms.memory_and_processors import ResizeVm
-from hvgui.requests.vms.memory_restart import RestartWithMemory, after_shutdown, turned_off
-from hvgui.requests.vms.restart_steps import Restart
+from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.restart_steps import Restart, after_shutdown, turned_off
 
 
 class RestartVm(VmRequest, frozen=True, tag="restart"):
@@ -74,7 +74,7 @@ class CancelRestart(CancelRequest, frozen=True, tag="cancel-restart"):
 
     cmdlet = "# Leave out the step that restarts the VM."
 
-    cancels = frozenset({TaskKind.RESTART})
+    cancels = frozenset({TaskKind.RESTART, TaskKind.RESIZE})
     over = "No restart is waiting for its turn."
 
     def title(self, cluster: Cluster) -> str:

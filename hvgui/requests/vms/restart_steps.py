@@ -5,7 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
+from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
 from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import VmId
@@ -52,3 +56,24 @@ class Restart(NamedTuple):
         if not changes:
             return steps(stop, merge, start)
         return steps(stop, "try {", *indented(merge, *changes), "}", f"finally {{ {start} }}")
+
+
+def after_shutdown(cluster: Cluster, vm: VmId) -> Cluster:
+    """Return a copy of the cluster in which a VM is off, to check what is to follow its shutdown."""
+    scratch = cluster.fork()
+    put_with_file(scratch, turned_off(scratch.vms[vm]))
+    return scratch
+
+
+def put_with_file(scratch: Cluster, vm: VirtualMachine) -> None:
+    """Change a VM's record, and the space that its memory file takes."""
+    old_bytes = memory_file_bytes(scratch.profile, scratch.vms[vm.id])
+    new_bytes = memory_file_bytes(scratch.profile, vm)
+    scratch.put(vm)
+    if place := memory_file_place(scratch, vm):
+        put_used_bytes(scratch, place, new_bytes - old_bytes)
+
+
+def turned_off(vm: VirtualMachine) -> VirtualMachine:
+    """Return the record of a VM as it is after its shutdown."""
+    return replace(vm, state=VmState.OFF, assigned_bytes=0)

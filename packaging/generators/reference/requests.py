@@ -15,7 +15,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, Volu
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.scenarios.fields import choice_names, key_of, read_field
 from hvgui.lab.scenarios.kept_values import KEPT_OF_VM
-from hvgui.lab.scenarios.requests import reader_of
+from hvgui.lab.scenarios.requests import FIELDS_WITHOUT_KEY, reader_of
 from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
@@ -155,7 +155,7 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
         if field.name == "vm":
             keys["vm"] = ("a VM or a pattern", field.required)
             continue
-        if field.name == "entered":  # It follows from the other keys.
+        if field.name in FIELDS_WITHOUT_KEY:
             continue
         needed_keys = _needed_keys(field, record)
         read_keys = _keys_read(field.name, field.type, record)

@@ -39,6 +39,7 @@ from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetCheckpointType
@@ -79,6 +80,7 @@ TASKS: dict[str, tuple[TaskKind, tuple[Request, ...]]] = {
     "start": (TaskKind.START, (SaveVm(VM), StartVm(VM))),
     "shut down": (TaskKind.SHUT_DOWN, (ShutDownVm(VM),)),
     "restart": (TaskKind.RESTART, (RestartVm(VM),)),
+    "resize": (TaskKind.RESIZE, (ResizeVm(VM, 2 * SIZE),)),
     "memory restart": (TaskKind.MEMORY_RESTART, (RestartWithMemory(VM, MemorySettings(2 * SIZE)),)),
     "save": (TaskKind.SAVE, (SaveVm(VM),)),
     "disks on a volume": (TaskKind.ADD_DISKS, (AddDisks(VM, new_disks(VOLUME2)),)),

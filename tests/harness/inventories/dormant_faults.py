@@ -206,6 +206,7 @@ NOTES: list[tuple[str, str, Change]] = [
     ("vm-remarks", "9998 for Kessel", in_last_hour(*_VMMS_LOG, 9998, "Kessel", KESSEL)),
     ("migration-options", "HV3", OTHER_TRANSPORT),
     ("vm-busy", "Kessel", setting("vms.0", OperationalStatus=["InService", "BackingUpVirtualMachine"])),
+    ("vm-in-transition", "Kessel", setting("vms.0", State="Stopping")),
     ("vm-short-of-memory", "Kessel", pressure(160)),
     ("vm-short-of-memory", "Kessel", pressure(1.6)),
     ("vm-short-of-memory", "Kessel", setting("vms.0", MemoryDemand=24 * GIB)),

@@ -70,6 +70,7 @@ _MOVES_VMS = (
     TaskKind.SHUT_DOWN,
     TaskKind.MEMORY_RESTART,
     TaskKind.RESTART,
+    TaskKind.RESIZE,
 )
 
 AHEAD_SECONDS = NODE_BOOT_SECONDS + 120.0

@@ -6,14 +6,17 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.tasks import VmSize
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.corrected_records import resized, with_vm_size
 from hvgui.cluster.rules.vms.peak_demand import replace_load
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.procedures.vms import automatic_checkpoints
 from hvgui.engine.state import record_updates, surplus_release
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.checks.memory.memory_checks import resizes_while_running, rounded_settings
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad, SetMemory, SetProcessors
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -54,13 +57,20 @@ def set_processors(world: World, request: SetProcessors) -> None:
     world.log_event("processors-changed", text, vm=vm.id, node=vm.owner)
 
 
-@handles(ResizeVm)
-def resize(world: World, request: ResizeVm) -> None:
-    """Give a running VM another size at once. It stands for a restart, which renews an automatic checkpoint."""
-    automatic_checkpoints.delete_after_stop(world, request.vm)
-    vm = world.cluster.vms[request.vm]
-    vm = with_vm_size(vm, request.rounded_bytes(vm), request.vcpus)
-    record_updates.keep_vm(world, record_updates.take_automatic_checkpoint(world, vm))
+def resize_at_once(world: World, vm_id: VmId, size: VmSize) -> None:
+    """Give a running VM another size. That stands for a restart, which renews an automatic checkpoint."""
+    automatic_checkpoints.delete_after_stop(world, vm_id)
+    vm = with_vm_size(world.cluster.vms[vm_id], size.memory_bytes, size.vcpus)
+    _keep_resized(world, record_updates.take_automatic_checkpoint(world, vm))
+
+
+def resize_while_off(world: World, vm_id: VmId, size: VmSize) -> None:
+    """Give a VM another size between its shutdown and its start."""
+    _keep_resized(world, with_vm_size(world.cluster.vms[vm_id], size.memory_bytes, size.vcpus))
+
+
+def _keep_resized(world: World, vm: VirtualMachine) -> None:
+    record_updates.keep_vm(world, vm)
     world.pending.capacity_freed(vm.owner)
     world.pending.placement_changed()
     size = f"{format_bytes(vm.memory.settings.startup_bytes)} startup memory and {vm.vcpus} virtual processors"

@@ -1,4 +1,4 @@
-"""Restarts VMs one after another. One task covers the wait for its turn, the shutdown, any new memory and the start.
+"""Restarts VMs one after another. One task covers the wait for its turn, the shutdown, any change and the start.
 
 Failures end it as they end any shutdown or start (see `lifecycle`). If a VM doesn't come back, or has become the last
 of its partners meanwhile, no further one is stopped. Only a restart that still waits can be canceled. During the
@@ -12,20 +12,21 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState, VmSize
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.partners import find_last_partners
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.engine.procedures.vms import automatic_checkpoints, lifecycle
-from hvgui.engine.procedures.vms.memory_and_processors import set_memory
+from hvgui.engine.procedures.vms.memory_and_processors import resize_at_once, resize_while_off, set_memory
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, procedure_fields
 from hvgui.requests.checks.vms.partner_checks import find_absence, last_partner_warnings, warning_of
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.restart import RestartVm
 
@@ -38,14 +39,27 @@ def _restart(world: World, request: RestartVm) -> TaskId:
     return wait_for_turn(world, request, TaskKind.RESTART)
 
 
+@handles(ResizeVm)
+def _resize(world: World, request: ResizeVm) -> TaskId | None:
+    size = VmSize(request.rounded_bytes(world.cluster.vms[request.vm]), request.vcpus)
+    if request.skips_restart:
+        resize_at_once(world, request.vm, size)
+        return None
+    return wait_for_turn(world, request, TaskKind.RESIZE, new_size=size)
+
+
 def wait_for_turn(
-    world: World, request: RestartVm | RestartWithMemory, kind: TaskKind, new_memory: MemorySettings | None = None
+    world: World,
+    request: RestartVm | RestartWithMemory | ResizeVm,
+    kind: TaskKind,
+    new_memory: MemorySettings | None = None,
+    new_size: VmSize | None = None,
 ) -> TaskId:
     """Open the task of a restart, which begins when the VMs before it are back."""
     vm = world.cluster.vms[request.vm]
     is_known_as_last = bool(last_partner_warnings(world.cluster, (request,)))
     task = record_updates.open_task(world, kind, vm, vm.owner, Phase.WAITING_FOR_TURN)
-    world.cluster.put(replace(world.cluster.tasks[task], new_memory=new_memory))
+    world.cluster.put(replace(world.cluster.tasks[task], new_memory=new_memory, new_size=new_size))
     waiting = keep(world, WaitForTurn(**procedure_fields(world, task, vm, vm.owner), is_known_as_last=is_known_as_last))
     if world.restart_in_turn is None:
         _shut_down(world, waiting)
@@ -78,11 +92,14 @@ def _why_not_stop(world: World, procedure: WaitForTurn) -> str:
     """Return what has come up against a restart while it was waiting, or an empty text."""
     cluster = world.cluster
     vm = cluster.vms[procedure.vm]
-    new_memory = cluster.tasks[procedure.task].new_memory
-    if new_memory is None:
-        refusals = blockers(RestartVm(vm.id).further_problems(cluster, vm))
+    task = cluster.tasks[procedure.task]
+    if task.new_memory is not None:
+        refusals = RestartWithMemory(vm.id, task.new_memory).refusals_at_turn(cluster)
+    elif task.new_size is not None:
+        resize = ResizeVm(vm.id, task.new_size.memory_bytes, task.new_size.vcpus)
+        refusals = obstacles(tuple(resize.problems_of(cluster, vm)))
     else:
-        refusals = RestartWithMemory(vm.id, new_memory).refusals_at_turn(cluster)
+        refusals = blockers(RestartVm(vm.id).further_problems(cluster, vm))
     if refusals:
         return refusals[0].message
     last = find_last_partners(cluster, (vm.id,), partial(find_absence, cluster))
@@ -134,7 +151,7 @@ class WaitForTurn(Procedure, frozen=True, kw_only=True, tag="wait-for-restart"):
 
 
 class ShutDownForRestart(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shut-down-for-restart"):
-    """The first half of a restart, which ends with the change of the memory."""
+    """The first half of a restart, which ends with the change of the memory or the size."""
 
     def cancel(self, world: World) -> None:
         _leave_out_memory(world, self.task)
@@ -144,6 +161,8 @@ class ShutDownForRestart(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shu
         world.pending.capacity_freed(self.target)
         if (new_memory := world.cluster.tasks[self.task].new_memory) is not None:
             set_memory(world, SetMemory(self.vm, new_memory))
+        if (new_size := world.cluster.tasks[self.task].new_size) is not None:
+            resize_while_off(world, self.vm, new_size)
         if automatic_checkpoints.merge_after_stop(world, self.vm, MergeForRestart) is None:
             lifecycle.start_after_shutdown(world, self, StartAfterShutdown)
 
@@ -166,6 +185,8 @@ class StartAfterShutdown(lifecycle.Start, frozen=True, kw_only=True, tag="start-
         task = world.cluster.tasks[self.task]
         if task.kind is TaskKind.RESTART:
             state, text = TaskState.SUCCEEDED, f"{name} was restarted"
+        elif task.kind is TaskKind.RESIZE:
+            state, text = TaskState.SUCCEEDED, f"{name} is running with its new size"
         elif task.new_memory is None:
             state, text = TaskState.CANCELLED, f"The change was canceled. {name} keeps its settings"
         else:

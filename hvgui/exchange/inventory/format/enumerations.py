@@ -57,10 +57,15 @@ The numbers of the critical states differ between releases (RunningCritical is 3
 number only shows that the VM is in some critical state. The collector writes names.
 """
 
-PASSING_STATES = frozenset(
-    (4, "stopping", 10, "starting", 11, "reset", 32770, 32773, "saving", 32774, 32776, "pausing", 32777, "resuming")
+PASSING_STATES = _table(
+    ((10, 32770, "starting"), "Starting"),
+    ((4, 32774, "stopping"), "Stopping"),
+    ((32773, "saving", 32780, "fastsaving"), "Saving"),
+    ((11, "reset"), "Reset"),
+    ((32776, "pausing"), "Pausing"),
+    ((32777, "resuming"), "Resuming"),
 )
-"""The transitional states among those above."""
+"""The transitional states among those above, with their names in Hyper-V."""
 
 NODE_STATES = _table(
     ((0, "up"), NodeState.UP),

@@ -10,12 +10,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault, Topic
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage.self_hosted_shares import is_share_inside
 from hvgui.cluster.rules.vms.dynamic_memory import CLEARLY_SHORT_RATIO
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.windows_paths import server_of
-from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
+from hvgui.exchange.inventory.format.enumerations import PASSING_STATES, SWITCH_KINDS
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, as_datetime
 from hvgui.exchange.inventory.format.properties import failed_queries
 from hvgui.exchange.inventory.gaps_and_faults.parts import ImportedParts
@@ -41,6 +41,9 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
                 yield ReportedFault(BadState.SHARE_INSIDE, vm=vm.id, part=path)
         if not _OPERATIONS.isdisjoint(map(str.lower, entry.names("OperationalStatus"))):
             yield ReportedFault(BadState.VM_BUSY, vm=vm.id)
+        passing_state = entry.quietly().one_of(PASSING_STATES, "State", "EnabledState")
+        if passing_state and vm.state is not VmState.CRITICAL:
+            yield ReportedFault(BadState.VM_IN_TRANSITION, vm=vm.id, part=passing_state)
         if not vm.is_running:
             continue
         demand_bytes = _demand_bytes(vm, parts)

@@ -14,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, ReportedFault, Topic
 from hvgui.cluster.rules.knowledge.gaps import open_faults, open_gaps
 from hvgui.cluster.rules.knowledge.unmodeled_faults import FAULT_TOPICS
+from hvgui.cluster.rules.reported_faults import is_of_ended_boot
 from hvgui.cluster.rules.storage.node_drives import system_drive_faults
 from hvgui.exchange.inventory.format.powershell_json import Value
 
@@ -26,7 +27,8 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
     gaps = [_gap_entry(cluster, gap) for gap in open_gaps(cluster) if gap.topic not in _DERIVED]
     # A full system drive follows from the free space that is written for it.
     derived = set(system_drive_faults(cluster))
-    faults = [_fault_entry(cluster, fault) for fault in open_faults(cluster) if fault not in derived]
+    lasting = (fault for fault in open_faults(cluster) if not is_of_ended_boot(cluster, fault))
+    faults = [_fault_entry(cluster, fault) for fault in lasting if fault not in derived]
     return {name: entries for name, entries in (("gaps", gaps), ("faults", faults)) if entries}
 
 

@@ -215,6 +215,6 @@ def _guest_lines(view: ClusterView, vm: VirtualMachine) -> list[str]:
     if vm.is_running and is_simulated() and counts_clients(view.cluster, (vm.id,)) and vm.clients.connections:
         lines.append(counted(vm.clients.connections, "{count} client", "{count} clients"))
     heartbeat = VM_FACTS["heartbeat"].of(view, vm)
-    if vm.reported.heartbeat is not None and heartbeat.text:
+    if vm.heartbeat is not None and heartbeat.text:
         lines.append(tr("Heartbeat: {state}", state=heartbeat.text))
     return lines

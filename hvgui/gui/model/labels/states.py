@@ -35,6 +35,7 @@ TASK_KINDS = {
     TaskKind.START: "Start",
     TaskKind.SHUT_DOWN: "Shut down",
     TaskKind.RESTART: "Restart",
+    TaskKind.RESIZE: "Resize",
     TaskKind.SAVE: "Save",
     TaskKind.ADD_DISKS: "Add disk",
     TaskKind.MEMORY_RESTART: "Dynamic Memory",

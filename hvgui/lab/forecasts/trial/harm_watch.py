@@ -27,8 +27,8 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.shutdown import ShutDownCluster
 
 _TASKS_OF_ASKED_STOPS = (TaskKind.SHUT_DOWN, TaskKind.RESTART, TaskKind.SAVE, TaskKind.APPLY_SNAPSHOT)
-_RESTARTING_TASKS = (TaskKind.FAILOVER, TaskKind.MEMORY_RESTART, TaskKind.START)
-_TASKS_WITH_A_STOP = (TaskKind.QUICK_MIGRATION, TaskKind.MOVE, TaskKind.MEMORY_RESTART)
+_RESTARTING_TASKS = (TaskKind.FAILOVER, TaskKind.MEMORY_RESTART, TaskKind.RESIZE, TaskKind.START)
+_TASKS_WITH_A_STOP = (TaskKind.QUICK_MIGRATION, TaskKind.MOVE, TaskKind.MEMORY_RESTART, TaskKind.RESIZE)
 _FAILED_STARTS = ("not-started", "start-failed")
 _WHOLE_CLUSTER = -1
 """The key of the whole cluster in `World.shutdowns`."""
@@ -192,7 +192,7 @@ class HarmWatch:
             name = cluster.vms[task.vm].name
             ended_ns = task.ended_ns or world.now_ns
             is_own = task.asked_ns <= job_end_ns and (self._is_about_nodes or task.vm in self._own_vms)
-            if task.kind is TaskKind.MEMORY_RESTART and task.started_ns is not None:
+            if task.kind.restarts_for_change and task.started_ns is not None:
                 seconds = in_seconds(ended_ns - task.started_ns)
                 yield VmHarm(task.vm, name, HarmKind.STOP, task.started_ns, seconds, is_part_of_job=is_own)
             elif task.kind.is_migration and (entry := harm_of_move(cluster, task)):

@@ -49,8 +49,7 @@ def find_absence(cluster: Cluster, vm: VirtualMachine) -> Absence | None:
         return Absence("on a node that doesn't answer", is_certain=False)
     if vm.is_booting:
         return Absence("booting")
-    # What was read says nothing about a guest that the lab has booted since.
-    if vm.started_ns is None and vm.reported.heartbeat in (GuestHeartbeat.LOST, GuestHeartbeat.ERROR):
+    if vm.heartbeat in (GuestHeartbeat.LOST, GuestHeartbeat.ERROR):
         return Absence("running without a heartbeat")
     return _find_coming_stop(cluster, vm)
 

@@ -103,7 +103,7 @@ def forced_shutdown_warning(subject: str) -> Problem:
 
 
 def _has_stopped_answering(vm: VirtualMachine) -> bool:
-    return vm.reported.heartbeat is GuestHeartbeat.LOST
+    return vm.heartbeat is GuestHeartbeat.LOST
 
 
 def stop_warnings(cluster: Cluster, stops: Sequence[tuple[VirtualMachine, StopAction]]) -> Iterator[Problem]:
