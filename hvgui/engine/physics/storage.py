@@ -36,12 +36,14 @@ MAX_UTILISATION = 0.98
 
 
 class StorageLayout(msgspec.Struct, frozen=True, eq=False, dict=True):
-    """Which guest uses which LUN. Each entry is one VM's share on one LUN."""
+    """Which guest uses which LUN. Each entry is one VM's share on one LUN: of its own disks, or of its shared ones."""
 
     vm: Rows
     lun: Rows
     share: Column
     """The share of the VM's operations that go there. Operations on nodes' local disks have no entry."""
+    is_shared: NDArray[np.bool_]
+    """Whether the entry stands for disks that several VMs share."""
     bytes_per_io: Column
     """By VM."""
     san: Rows
@@ -52,6 +54,8 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False, dict=True):
     """By LUN: the node that serves redirected I/O."""
     way: NDArray[np.int8]
     """By node and LUN: NO_WAY, DIRECT or REDIRECTED."""
+    shared_way: NDArray[np.int8]
+    """The same for shared disks."""
     path_bytes_per_second: Column
     """By node and SAN, flat."""
     san_bytes_per_second: Column
@@ -116,6 +120,8 @@ def wanted(layout: StorageLayout, vm_iops: Column, owner: Rows) -> Wanted:
         way, server = layout.direct_ways, node
     else:
         way = layout.way[node, layout.lun].astype(np.int64)
+        if layout.shared_way is not layout.way:
+            way = np.where(layout.is_shared, layout.shared_way[node, layout.lun], way)
         iops = np.where(way == NO_WAY, 0.0, iops)
         server = np.where(way == REDIRECTED, layout.coordinator[layout.lun], node)
     path = server * len(layout.san_iops) + layout.san_of_entries

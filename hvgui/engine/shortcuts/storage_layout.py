@@ -21,7 +21,7 @@ from hvgui.engine.physics.storage import StorageLayout
 from hvgui.engine.shortcuts import read_only
 from hvgui.engine.state.disk_layout import GuestDisks, LayoutReader, read_guest_disks, read_layout
 
-_USE_OF_DISK = attrgetter("slot", "volume", "lun", "away", "contents")
+_USE_OF_DISK = attrgetter("slot", "volume", "lun", "away", "contents", "shared")
 """All that a layout and its readers use of a disk."""
 _NEVER_READ = (-1, -1, -1)
 
@@ -73,6 +73,8 @@ class FastLayoutReader(LayoutReader):
         )
 
     def is_redirected(self, cluster: Cluster) -> bool:
+        if cluster.vms_with_shared_disks:
+            return self.layout(cluster).is_redirected
         if self._redirected_at != cluster.access_changes:
             self._redirected_at = cluster.access_changes
             self._is_redirected = super().is_redirected(cluster)

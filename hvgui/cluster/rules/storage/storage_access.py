@@ -16,6 +16,8 @@ the node with the share is off     offline
 
 A LUN that isn't a Cluster Shared Volume can only be accessed by its owner, over the owner's path.
 
+A disk that several VMs share is only open on the coordinator of its volume, so other nodes are redirected for it.
+
 From 2016 on, a VM isn't paused when it loses a disk that it shares with other VMs: the disk is detached from it, so
 that the cluster inside can use the VM that still has it.
 
@@ -199,12 +201,22 @@ def is_out_of_service(volume: Volume) -> bool:
     return volume.state is VolumeState.MAINTENANCE or volume.state is VolumeState.OFFLINE
 
 
-def is_refs_on_san(cluster: Cluster, volume: Volume) -> bool:
-    """Return whether ReFS keeps a volume in redirected access. In a pool, all traffic crosses the network anyway."""
-    if volume.file_system is not _REFS or volume.share:
-        return False
+def is_on_san(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether nodes have paths of their own to a volume. A share or a pool is behind the network anyway."""
     san = cluster.sans[cluster.luns[volume.lun].san]
-    return not (san.is_pool or cluster.pool.is_san(san.id))
+    return not (volume.share or san.is_pool or cluster.pool.is_san(san.id))
+
+
+def is_refs_on_san(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether ReFS keeps a volume in redirected access."""
+    return volume.file_system is _REFS and is_on_san(cluster, volume)
+
+
+def redirects_shared_disks(cluster: Cluster, node: NodeId, volume: Volume) -> bool:
+    """Return whether a node goes through the coordinator for the shared disks on a volume, despite its own path."""
+    if node == volume.coordinator or not is_on_san(cluster, volume):
+        return False
+    return redirection_network(cluster, node, volume.coordinator) is not None
 
 
 def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
@@ -310,13 +322,20 @@ def volume_state(cluster: Cluster, volume: Volume) -> VolumeState:
     return VolumeState.REDIRECTED
 
 
+def is_only_redirected_by_design(cluster: Cluster) -> bool:
+    """Return whether ReFS or shared disks make redirected access usual here, and no volume has any trouble."""
+    is_usual = bool(cluster.vms_with_shared_disks) or _has_refs_on_san(cluster)
+    return is_usual and _do_all_reach_all(cluster)
+
+
 @remembered_until("access_changes")
-def is_only_refs_redirected(cluster: Cluster) -> bool:
-    """Return whether redirected access is this cluster's usual way, and no volume has any other trouble."""
-    volumes = cluster.volumes.values()
-    if not any(is_refs_on_san(cluster, volume) for volume in volumes):
-        return False
-    return all(volume.share or _all_reach(cluster, volume) for volume in volumes)
+def _has_refs_on_san(cluster: Cluster) -> bool:
+    return any(is_refs_on_san(cluster, volume) for volume in cluster.volumes.values())
+
+
+@remembered_until("access_changes")
+def _do_all_reach_all(cluster: Cluster) -> bool:
+    return all(volume.share or _all_reach(cluster, volume) for volume in cluster.volumes.values())
 
 
 def has_failed(cluster: Cluster, volume: Volume) -> bool:

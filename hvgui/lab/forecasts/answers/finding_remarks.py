@@ -30,6 +30,7 @@ from hvgui.requests.core.problems import (
     MAXIMUM_ABOVE_NODE,
     PEAK_ABOVE_MEANS,
     REDIRECTED_BY_REFS,
+    REDIRECTED_SHARED_DISK,
     GrowthOfOthers,
     KnownFault,
     Problem,
@@ -40,7 +41,7 @@ from hvgui.requests.core.problems import (
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.request_warnings import endangering, warnings_on
 
-_ALWAYS_NOTES = (MAXIMUM_ABOVE_NODE, PEAK_ABOVE_MEANS, CHECKPOINT_MEMORY, REDIRECTED_BY_REFS)
+_ALWAYS_NOTES = (MAXIMUM_ABOVE_NODE, PEAK_ABOVE_MEANS, CHECKPOINT_MEMORY, REDIRECTED_BY_REFS, REDIRECTED_SHARED_DISK)
 _NOTES_ON_MANY_MOVES = (
     "saved-by-drain",
     "vms-move",

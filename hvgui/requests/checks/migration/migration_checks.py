@@ -69,6 +69,7 @@ from hvgui.requests.checks.migration.host_rules import (
     without_affinity_rules,
 )
 from hvgui.requests.checks.storage.lost_folders import lost_folder_problems
+from hvgui.requests.checks.storage.shared_disk_notes import shared_disk_notes
 from hvgui.requests.checks.storage.storage_checks import slow_storage_problems
 from hvgui.requests.checks.vms.start_checks import (
     dvd_problems,
@@ -309,7 +310,7 @@ def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
     problems = dvd_problems(cluster, vm, to) + local_file_problems(cluster, vm, to)
     for disk in vm.disks:
         volume = None if disk.volume is None or disk.local_node is not None else cluster.volumes[disk.volume]
-        if volume is None or volume.going is not None or not is_open_to_all(cluster, volume):
+        if volume is None or volume.going is not None or disk.shared or not is_open_to_all(cluster, volume):
             problems += _disk_problems(cluster, vm, disk, to)
     for image in images_of(cluster, vm):
         problems += _image_problems(cluster, vm, image, to)
@@ -342,7 +343,7 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
     if lun_id is None or not is_working(cluster, to):
         return ()
     if volume is not None:
-        return _volume_problems(cluster, volume, to)
+        return _volume_problems(cluster, volume, to) or shared_disk_notes(cluster, disk, volume, (to,))
     lun = cluster.luns[lun_id]
     if not reaches_lun(cluster, to, lun):
         return (

@@ -193,7 +193,8 @@ def _warnings_of_migrations(
         if _is_moved_live(cluster, vm):
             volumes = redirected.intersection(disk.volume for disk in disks_and_images(cluster, vm))
             sans = frozenset(san.id for san in sans_of(cluster, vm))
-            examples.setdefault((sans, volumes, vm.possible_owners), vm)
+            shared = frozenset(disk.volume for disk in vm.disks if disk.shared)
+            examples.setdefault((sans, volumes, shared, vm.possible_owners), vm)
     told_codes = set(_TOLD_OTHERWISE)
     for vm, to in _possible_moves(examples.values(), targets):
         for problem in migration_problems(cluster, vm, to):

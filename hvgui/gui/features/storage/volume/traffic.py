@@ -88,7 +88,7 @@ class TrafficMeter:
         count = len(sample.vm_iops)
         is_here = disks.entry_lun == self._lun
         rates = np.zeros(count)
-        rates[disks.entry_vm[is_here]] = disks.entry_bytes_per_second[is_here]
+        np.add.at(rates, disks.entry_vm[is_here], disks.entry_bytes_per_second[is_here])
         on_all_luns = np.bincount(disks.entry_vm, weights=disks.entry_bytes_per_second, minlength=count)
         shares = rates / np.maximum(on_all_luns + disks.local_bytes_per_second, 1e-9)
         return sample.vm_iops * shares, rates
