@@ -11,11 +11,10 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vm_settings import VideoStream
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.network.switches import has_switch
+from hvgui.cluster.rules.network.guest_links import client_network_of
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds
 from hvgui.engine.physics import clients
@@ -137,16 +136,9 @@ def _is_reachable(world: World, vm: VirtualMachine) -> bool:
 
 
 def client_link(world: World, vm: VirtualMachine) -> int | None:
-    """Return the link that a VM's clients use: that of its first connected adapter, or of the first client network."""
-    for adapter in vm.adapters:
-        if adapter.network is not None and has_switch(world.cluster, adapter, vm.owner):
-            return world.rows.up((vm.owner, adapter.network))
-    if vm.without_adapters or any(adapter.network is not None or adapter.switch != "" for adapter in vm.adapters):
-        return None
-    for network in world.cluster.networks.values():
-        if network.role is NetworkRole.CLUSTER_AND_CLIENT:
-            return world.rows.up((vm.owner, network.id))
-    return None
+    """Return the link that a VM's clients use."""
+    network = client_network_of(world.cluster, vm)
+    return None if network is None else world.rows.up((vm.owner, network))
 
 
 class RecoveryDue(AgendaEntry, frozen=True, gc=False, tag="recovery"):

@@ -22,6 +22,7 @@ from hvgui.lab.findings.current_problems import (
 )
 from hvgui.lab.findings.domain_controllers import controller_findings
 from hvgui.lab.findings.evidence import Evidence
+from hvgui.lab.findings.full_links import full_link_findings
 from hvgui.lab.findings.logged_outages import with_lost_nodes
 from hvgui.lab.findings.migration_networks import migration_network_findings
 from hvgui.lab.findings.peaks import peak_findings, start_findings
@@ -81,6 +82,7 @@ def finders_of(evidence: Evidence) -> Finders:
         "missing-iso": lambda: bound,
         "no-reserve": partial(capacity_findings, evidence, explained),
         "peak": partial(peak_findings, evidence),
+        "full-link": partial(full_link_findings, cluster),
         "no-space-to-start": partial(start_findings, evidence),
         "no-controller": partial(controller_findings, cluster),
         "together": partial(apart_findings, evidence),

@@ -110,6 +110,14 @@ CHECKS = (
         why_silent="A job only warns if it makes the peak clearly worse, in its row Afterward.",
     ),
     HealthCheck(
+        "Overloaded network link",
+        ("full-link",),
+        (Topic.LOADS,),
+        validate=None,
+        remark="In the busiest moment of a usual week, by the guests' traffic that is known",
+        why_silent="A job only warns if it overloads a link, or adds a VM to one that is, in its row Afterward.",
+    ),
+    HealthCheck(
         "No space to start a VM",
         ("no-space-to-start",),
         (Topic.VM_MEMORY,),
