@@ -92,6 +92,8 @@ class Way(NamedTuple):
     original: VirtualDisk | None = None
     """The file that is read. None: there is none, or it's outside the cluster."""
     connections: Sequence[Link | StoragePath] = ()
+    max_known_bytes_per_second: float = inf
+    """The speed above which a timed job says nothing about this way."""
 
 
 _DIRECT = Way()
@@ -144,7 +146,8 @@ def storage_work(
     if offload.is_metadata_only and refs_seconds is None:
         return None
     (slow, fast, guess), doubted = _speeds_of_route(cluster, kind, file, offload, route, way)
-    if in_company := pace_in_company(cluster, file, route, size_bytes):
+    in_company = pace_in_company(cluster, file, route, size_bytes)
+    if in_company and (in_company := in_company.within(way.max_known_bytes_per_second)):
         slow = max(slow, in_company.slow)
         fast = max(fast, in_company.fast)
     low_seconds = size_bytes / fast
@@ -296,6 +299,13 @@ def _include_timed_jobs(speeds: _Speeds, timed: Sequence[TimedJob], kind: WorkKi
 
 def _work_kind_of(job: TimedJob) -> WorkKind:
     return WorkKind.ZEROS if job.route.job is StorageJob.ZEROS else WorkKind.COPY
+
+
+def may_be_offloaded(cluster: Cluster, kind: WorkKind, file: VirtualDisk, original: VirtualDisk | None) -> bool:
+    """Return whether ReFS or ODX may do some work without sending its bytes, although the lab doesn't know of that."""
+    on_refs = _seconds_if_unread_refs(cluster, kind, file, file.file_bytes)
+    with_odx = _seconds_if_unknown_odx(cluster, kind, file, original, file.file_bytes)
+    return on_refs is not None or with_odx is not None
 
 
 def _seconds_if_unread_refs(cluster: Cluster, kind: WorkKind, file: VirtualDisk, size_bytes: int) -> float | None:

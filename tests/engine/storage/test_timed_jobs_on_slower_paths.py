@@ -1,0 +1,77 @@
+"""An entered time yields to a path that is known to be slower."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from hvgui import Lab
+from hvgui.cluster.values.units import GIB
+from tests.harness.inventories.read_in_full import full_inventory, imported
+
+ENTERED_SECONDS = 20.0
+"""For the 10 GB that each job writes."""
+SLOW_SECONDS = 10 * GIB / 12.5e6
+"""The same at 100 Mbit/s."""
+JOBS = ("zeros", "clone", "move")
+
+
+def lab_with_time_of(job: str, folder: Path, *, has_odx: bool | None = False) -> Lab:
+    inventory = full_inventory()
+    first = inventory["sharedVolumes"][0]
+    info = first["SharedVolumeInfo"][0]
+    info["Partition"]["FileSystemType"] = "CSVFS_NTFS"
+    second_info = info | {"FriendlyVolumeName": info["FriendlyVolumeName"] + "2"}
+    inventory["sharedVolumes"].append(first | {"Name": "Cluster Disk 2", "SharedVolumeInfo": [second_info]})
+    lab = imported(inventory, folder)
+    if has_odx is not None:
+        lab.ask("set-odx", san=lab.sans[0].name, supported=has_odx)
+    source = {} if job == "zeros" else {"source": lab.volumes[0].name}
+    lab.ask("enter-job-time", volume=lab.volumes[1].name, job=job, size="10 GB", took="20 s", **source)
+    return lab
+
+
+def seconds_of(lab: Lab, job: str) -> float:
+    lab = lab.fork()
+    volume = lab.volumes[1].name
+    if job == "zeros":
+        lab.ask("add-disks", vm="IDLE", disks=[{"kind": "fixed", "name": "new", "size": "10 GB", "volume": volume}])
+    elif job == "clone":
+        lab.ask("clone-vm", vm="IDLE", name="COPY", to="ELM", volume=volume)
+    else:
+        lab.ask("move-storage", vm="IDLE", volume=volume)
+    lab.run_until_idle()
+    return lab.now_seconds
+
+
+def slow_down(lab: Lab, node: str) -> None:
+    lab.ask("set-path-speed", node=node, san=lab.sans[0].name, speed="100 Mbit/s")
+
+
+@pytest.mark.parametrize("has_odx", [False, None])
+@pytest.mark.parametrize("job", JOBS)
+def test_entered_time_holds_until_the_path_of_the_job_is_slower(job: str, has_odx: bool | None, tmp_path: Path) -> None:
+    lab = lab_with_time_of(job, tmp_path, has_odx=has_odx)
+
+    slow_down(lab, "YEW")
+    assert seconds_of(lab, job) == pytest.approx(ENTERED_SECONDS, abs=10)
+    slow_down(lab, "ELM")
+    assert seconds_of(lab, job) > SLOW_SECONDS
+
+
+@pytest.mark.parametrize("job", JOBS)
+def test_work_inside_the_array_keeps_its_entered_time(job: str, tmp_path: Path) -> None:
+    lab = lab_with_time_of(job, tmp_path, has_odx=True)
+
+    slow_down(lab, "ELM")
+
+    assert seconds_of(lab, job) == pytest.approx(ENTERED_SECONDS, abs=10)
+
+
+def test_fast_end_of_the_range_is_no_faster_than_the_path(tmp_path: Path) -> None:
+    lab = lab_with_time_of("zeros", tmp_path)
+    slow_down(lab, "ELM")
+    disk = {"kind": "fixed", "name": "new", "size": "10 GB", "volume": lab.volumes[1].name}
+
+    assert lab.forecast("add-disks", vm="IDLE", disks=[disk]).duration_seconds.low > 0.9 * SLOW_SECONDS
