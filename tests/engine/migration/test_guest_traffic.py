@@ -15,9 +15,9 @@ from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 _MB = 1e6
 
 
-def _migrating_beside(megabytes_per_second: int, node: str = "A"):
+def _migrating_beside(megabytes_per_second: int, node: str = "A", more: str = ""):
     """Return a lab with one link of 1 Gbit/s per node, just after a migration from A has begun to send."""
-    files = static_vm("FILES", node, 4) + f'load = {{ network = "{megabytes_per_second} MB/s" }}\n'
+    files = static_vm("FILES", node, 4, more) + f'load = {{ network = "{megabytes_per_second} MB/s" }}\n'
     lab = lab_of(nodes_of("AB").replace("10 Gbit", "1 Gbit") + files + static_vm("SQL", "A", 32))
     lab.live_migrate("SQL", "B")
     while not lab.world.guest_flows:
@@ -87,3 +87,10 @@ def test_guest_that_begins_to_send_during_a_migration_gets_its_share() -> None:
     lab.run(seconds=guest_traffic.FOLLOWED_SECONDS)
 
     assert _rate_of_migration(lab.world) == pytest.approx(_link_rate(lab) - 30 * _MB)
+
+
+def test_emulated_adapter_takes_no_more_than_its_100_mbit() -> None:
+    lab = _migrating_beside(110, more="integration_components = false")
+
+    assert _rate_of_migration(lab.world) == pytest.approx(_link_rate(lab) - 12.5 * _MB)
+    assert metrics_sample(lab.world).vm_sent_bytes_per_second[0] == pytest.approx(12.5 * _MB)
