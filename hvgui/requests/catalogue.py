@@ -47,6 +47,7 @@ import hvgui.requests.vms.import_and_clone
 import hvgui.requests.vms.lifecycle
 import hvgui.requests.vms.memory_and_processors
 import hvgui.requests.vms.memory_restart
+import hvgui.requests.vms.resize
 import hvgui.requests.vms.restart
 import hvgui.requests.vms.settings
 import hvgui.requests.vms.snapshots  # noqa: F401 - imported for the requests that they define

@@ -300,7 +300,7 @@ class BadState(enum.Enum):
     MIGRATION_FAILED = "migration failed"
     VM_BUSY = "vm busy"
     VM_IN_TRANSITION = "vm in transition"
-    """It was read between two states, such as Stopping. One reading can't tell whether it's stuck there."""
+    """A VM was read between two states, such as Stopping. One reading can't tell whether it's stuck there."""
     VM_SHORT_OF_MEMORY = "vm short of memory"
     SAN_PATHS_LOST = "san paths lost"
     SAN_LUN_MISSING = "san lun missing"

@@ -55,7 +55,7 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False, dict=True):
     way: NDArray[np.int8]
     """By node and LUN: NO_WAY, DIRECT or REDIRECTED."""
     shared_way: NDArray[np.int8]
-    """The same for shared disks."""
+    """By node and LUN: the way to a shared disk."""
     path_bytes_per_second: Column
     """By node and SAN, flat."""
     san_bytes_per_second: Column

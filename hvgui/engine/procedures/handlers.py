@@ -44,6 +44,7 @@ import hvgui.engine.procedures.vms.import_and_clone
 import hvgui.engine.procedures.vms.lifecycle
 import hvgui.engine.procedures.vms.memory_and_processors
 import hvgui.engine.procedures.vms.memory_restart
+import hvgui.engine.procedures.vms.resize
 import hvgui.engine.procedures.vms.restart
 import hvgui.engine.procedures.vms.settings
 import hvgui.engine.procedures.vms.snapshots  # noqa: F401

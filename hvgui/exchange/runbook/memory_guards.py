@@ -15,8 +15,9 @@ from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, VM_NEEDS
 from hvgui.exchange.runbook.guards import left_if
 from hvgui.requests.checks.memory.memory_checks import is_resized_while_running, rounded_settings
 from hvgui.requests.core.powershell import get_vm, stop_if
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 
 
 @VM_NEEDS.register(SetMemory, RestartWithMemory, ResizeVm)

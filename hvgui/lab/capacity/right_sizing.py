@@ -21,7 +21,8 @@ from hvgui.cluster.results.capacity import OversizedVm, RightSizing
 from hvgui.cluster.rules.knowledge.facts import explained_source
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
+from hvgui.requests.vms.resize import ResizeVm
 
 CPU_COMFORT = 1.3
 MEMORY_COMFORT = 1.2

@@ -16,8 +16,8 @@ from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.traits import VmStop
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, VmRequest
-from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart_steps import Restart, after_shutdown, turned_off
 
 

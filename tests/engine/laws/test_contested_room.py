@@ -24,7 +24,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
 from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest
 from tests.harness.engine.storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record

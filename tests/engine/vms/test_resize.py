@@ -7,7 +7,7 @@ import pytest
 from hvgui import Lab, RefusedError, WrongRequestError
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.vms.memory_and_processors import ResizeVm
+from hvgui.requests.vms.resize import ResizeVm
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 
 

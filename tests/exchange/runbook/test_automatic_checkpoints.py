@@ -26,8 +26,8 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.shutdown import ShutDownCluster, StartCluster
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import DeleteSavedState, PauseVm, ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot

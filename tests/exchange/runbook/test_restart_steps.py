@@ -16,8 +16,9 @@ from hvgui.requests.core.request_in_lab import RequestInLab
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetProcessors
+from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 from tests.harness.powershell.mock_cluster import MockCluster
 from tests.harness.runbooks.runbook_labs import ALONE, RUNS, record_of, rehearsed

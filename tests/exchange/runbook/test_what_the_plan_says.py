@@ -31,8 +31,9 @@ from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetProcessors
+from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot

@@ -55,8 +55,9 @@ from hvgui.requests.storage.sans import FailLun, FailPath, RestoreLun, RestorePa
 from hvgui.requests.vms import lifecycle, snapshots
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory, processors_of
+from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory, processors_of
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetAutomaticActions
 from tests.harness.clusters.small_cluster import MIGRATION

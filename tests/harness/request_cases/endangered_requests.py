@@ -36,8 +36,8 @@ from hvgui.requests.storage.shared_volumes import TakeVolumeOffline, TurnOnMaint
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport, cloned
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetDvdDrive, SetNotes
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot

@@ -35,8 +35,9 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport, cloned
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot

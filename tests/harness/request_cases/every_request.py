@@ -101,8 +101,9 @@ from hvgui.requests.vms.lifecycle import (
     StartVm,
     TurnOffVm,
 )
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad, SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import CancelMemoryChange, RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import CancelRestart, RestartVm
 from hvgui.requests.vms.settings import (
     ChangeTags,

@@ -20,7 +20,7 @@ from hvgui.lab.file.schema import checksum
 from hvgui.lab.file.upgrade import with_instant_resize
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import PauseVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm
+from hvgui.requests.vms.resize import ResizeVm
 from tests.harness.engine.driven_lab import driven
 
 WEB = VmId(1)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 from reference.requests import keys_of
 
 from hvgui import Lab, RefusedError
@@ -90,7 +91,11 @@ def by_request(name: str) -> _Change:
             if error.problems[0].code not in ("so-already", "nothing-to-do"):
                 raise
         lab.run_until_idle()
-        return lab.world.cluster.record()
+        changed = lab.world.cluster.record()
+        if not REQUEST_TYPES[name].vm_stop.is_restart:
+            return changed
+        # The time of the boot is no setting.
+        return replace(changed, vms=tuple(replace(vm, started_ns=None) for vm in changed.vms))
 
     return change
 

@@ -22,7 +22,8 @@ from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.gpus import AssignDevice
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.engine.engine_world import MIGRATION, NODE2
 from tests.harness.engine.storage_labs import VOLUME1

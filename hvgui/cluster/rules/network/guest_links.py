@@ -29,7 +29,7 @@ class OverloadedLink(NamedTuple):
 
     link: Link
     senders: Sequence[VirtualMachine]
-    """The guests that use it, the busiest first."""
+    """The guests that use the link, the busiest first."""
     peak_bytes_per_second: float
 
 

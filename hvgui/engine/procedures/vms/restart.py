@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.partners import find_last_partners
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.engine.procedures.vms import automatic_checkpoints, lifecycle
-from hvgui.engine.procedures.vms.memory_and_processors import resize_at_once, resize_while_off, set_memory
+from hvgui.engine.procedures.vms.memory_and_processors import resize_while_off, set_memory
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
@@ -26,8 +26,9 @@ from hvgui.engine.state.procedure import Procedure, keep, procedure_fields
 from hvgui.requests.checks.vms.partner_checks import find_absence, last_partner_warnings, warning_of
 from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
 
 if TYPE_CHECKING:
@@ -37,15 +38,6 @@ if TYPE_CHECKING:
 @handles(RestartVm)
 def _restart(world: World, request: RestartVm) -> TaskId:
     return wait_for_turn(world, request, TaskKind.RESTART)
-
-
-@handles(ResizeVm)
-def _resize(world: World, request: ResizeVm) -> TaskId | None:
-    size = VmSize(request.rounded_bytes(world.cluster.vms[request.vm]), request.vcpus)
-    if request.skips_restart:
-        resize_at_once(world, request.vm, size)
-        return None
-    return wait_for_turn(world, request, TaskKind.RESIZE, new_size=size)
 
 
 def wait_for_turn(

@@ -41,8 +41,9 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
+from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from tests.harness.inventories.read_in_full import Json, full_inventory, imported, vm_in
 
 OAK, ELM, YEW = map(NodeId, range(3))

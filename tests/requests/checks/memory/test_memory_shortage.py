@@ -29,8 +29,9 @@ from hvgui.requests.checks.memory.memory_warnings import memory_warnings
 from hvgui.requests.conditions.checked import check_conditions
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+from hvgui.requests.vms.resize import ResizeVm
 from hvgui.shipped import shipped_file
 from tests.harness.clusters.small_cluster import small_vm
 from tests.harness.engine.memory_labs import MemoryLab, dynamic_guest, memory_record
