@@ -21,7 +21,8 @@ from hvgui.cluster.results.capacity import OversizedVm, RightSizing
 from hvgui.cluster.rules.knowledge.facts import explained_source
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
+from hvgui.requests.vms.resize import ResizeVm
 
 CPU_COMFORT = 1.3
 MEMORY_COMFORT = 1.2
@@ -171,7 +172,7 @@ def shrink_requests(cluster: Cluster, advice: OversizedVm) -> Iterator[Request]:
         # 0 leaves a value as it is.
         new_bytes = size_bytes if resizes_memory else 0
         new_vcpus = advice.enough_vcpus if shrinks_processors else 0
-        yield ResizeVm(vm.id, new_bytes, new_vcpus)
+        yield ResizeVm(vm.id, new_bytes, new_vcpus, skips_restart=True)
     if shrinks_processors:
         # Fewer processors do the same work, and the guest wants the same memory.
         factor = vm.vcpus / advice.enough_vcpus
