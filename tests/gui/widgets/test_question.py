@@ -15,10 +15,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.remarks import not_checked_detail
-from hvgui.gui.widgets import request_review
+from hvgui.gui.widgets import request_review, review_answer
 from hvgui.gui.widgets.answer_view import AnswerView, DetailLinks
 from hvgui.gui.widgets.forms.fields import sentence, text
 from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.requests.checks.disks.needed_files import IMAGE_IN_USE
+from hvgui.requests.core.problems import warning
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
@@ -39,7 +41,7 @@ def context(qtbot: QtBot, office_facts: ClusterView) -> CommandContext:
     return context
 
 
-def _rename(context: CommandContext, *remarks: Remark) -> RequestQuestion:
+def _rename(context: CommandContext) -> RequestQuestion:
     vm = next(iter(context.cluster.vms))
     name = text("new name", "&Name", "ARCHIVE")
 
@@ -49,24 +51,25 @@ def _rename(context: CommandContext, *remarks: Remark) -> RequestQuestion:
         return [RenameVm(vm, name.value)]
 
     question = RequestQuestion(context, "Rename it?", requests, name="rename", verb="Rename", field=name)
-    question.review.remarks = lambda: remarks
     question.open()
     return question
 
 
 @pytest.mark.parametrize(
-    ("rating", "button", "is_sent_by_enter"),
-    [(Rating.GOOD, "Rename", True), (Rating.WARNING, "Rename", True), (Rating.BAD, "Rename anyway", False)],
+    ("problem", "rating", "button", "is_sent_by_enter"),
+    [
+        (None, Rating.UNKNOWN, "Rename", True),
+        (warning("odd-name", "Something follows from it.", subject="VM"), Rating.WARNING, "Rename", True),
+        (warning("data-loss", "Something is lost.", subject="VM"), Rating.BAD, "Rename anyway", False),
+        (warning(IMAGE_IN_USE, "Something is damaged.", subject="VM"), Rating.WARNING, "Rename anyway", False),
+    ],
 )
 def test_enter_presses_the_main_button_unless_the_answer_is_harmful(
-    qtbot: QtBot,
-    context: CommandContext,
-    mock_session: MockSession,
-    rating: Rating,
-    button: str,
-    is_sent_by_enter: bool,
+    qtbot, context, mock_session, monkeypatch, problem, rating, button, is_sent_by_enter
 ) -> None:
-    question = _rename(context, Remark(rating, "Something follows from it."))
+    """The mock never answers with a trial, so these are the colors of the checks alone."""
+    monkeypatch.setattr(request_review, "check_at", lambda *_: (problem,) if problem else ())
+    question = _rename(context)
     assert question.answer.brief.rating is rating
     assert question.buttons.main.text() == button
     assert question.buttons.main.isEnabled()
@@ -110,7 +113,7 @@ def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(
 def test_harm_to_many_vms_leads_and_is_counted_in_view(
     context: CommandContext, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(request_review, "_MANY_REMARKS", 10)
+    monkeypatch.setattr(review_answer, "_MANY_REMARKS", 10)
     vms = context.cluster.vms.values()
     running_count = sum(vm.is_running for vm in vms)
     assert 10 < running_count < len(vms)

@@ -148,7 +148,7 @@ def _of_needed_memory(dialog: JobDialog, brief: Brief) -> Iterator[str]:
 def list_own_ratings(dialog: JobDialog) -> Iterator[str]:
     """Yield what a dialog's words warn of although the judge doesn't. No other entrance would tell it."""
     job = dialog.job
-    is_judged = job.is_judged and job.phase is JobPhase.DRAFTING and job.draft.can_be_sent
+    is_judged = not job.is_simulated_failure and job.phase is JobPhase.DRAFTING and job.draft.can_be_sent
     trial = find_trial(job) if is_judged and not job.draft.is_checking else None
     if trial is None:
         return
@@ -211,7 +211,7 @@ def watch_cards(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
             return
         laws = list(list_own_ratings(dialog))
         job = dialog.job
-        if job.is_judged and job.phase is JobPhase.DRAFTING and job.status() is None:
+        if not job.is_simulated_failure and job.phase is JobPhase.DRAFTING and job.status() is None:
             laws += list_early_answers(dialog, brief)
             laws += headlines.setdefault(dialog, Headlines()).list_returns(job, brief)
         else:

@@ -67,7 +67,7 @@ class MockSession:
         """Never answered."""
         return Future()
 
-    afterward = afterward_again = whole_forecast = preview
+    afterward_again = whole_forecast = preview
 
     def watch_figures(self) -> Future[BalancingMetrics]:
         """Never answered."""

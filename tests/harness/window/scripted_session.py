@@ -73,13 +73,12 @@ class ScriptedSession:
         self.previews.append((question, future))
         return future
 
-    def afterward(self, _subject: object) -> Future[object]:
-        """Answer that nothing is left behind. The same goes for `afterward_again`."""
+    def afterward_again(self, _subject: object) -> Future[object]:
+        """Answer that nothing is left behind."""
         future: Future[object] = Future()
         future.set_result(())
         return future
 
-    afterward_again = afterward
     whole_forecast = forecast
 
     def vm_figures(self, _vm: VmId, _begin_ns: int, _end_ns: int) -> Future[object]:

@@ -14,8 +14,9 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
+from hvgui.lab.forecasts.as_submitted import forecast_as_submitted
 from hvgui.lab.forecasts.preview import preview
-from hvgui.lab.messages.frames import Frame, Pace, Receipt
+from hvgui.lab.messages.frames import Forecast, Frame, Pace, Receipt
 from hvgui.lab.messages.measured_work import MeasuredWork
 from hvgui.requests.core.request import Request
 from tests.harness.engine.engine_world import Lab
@@ -39,6 +40,11 @@ class _EngineSession(ScriptedSession):
         answer = super().submit(request, undo_step)
         outcome = run.apply(self.world, request, self.sink)
         answer.set_result(Receipt(outcome.accepted, outcome.problems, outcome.task, operation=outcome.operation))
+        return answer
+
+    def whole_forecast(self, requests) -> Future[Forecast]:
+        answer: Future[Forecast] = Future()
+        answer.set_result(forecast_as_submitted(self.world, requests))
         return answer
 
     def drain(self) -> tuple[Frame, ...]:

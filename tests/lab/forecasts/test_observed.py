@@ -20,12 +20,12 @@ from hvgui.cluster.results.afterward_answer import with_afterward
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
+from hvgui.lab.forecasts.as_submitted import forecast_as_submitted
 from hvgui.lab.forecasts.observed import guest_shares
 from hvgui.lab.forecasts.observed.guest_shares import FEWER_DISK_OPERATIONS, LESS_PROCESSOR_TIME, SHARE_CODES
 from hvgui.lab.forecasts.observed.lost_commands import COMMAND_CODES
 from hvgui.lab.forecasts.observed.observer import observe_again
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
-from hvgui.lab.forecasts.trial.afterward_trial import try_afterward
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.pool import ReplaceDrive
@@ -142,7 +142,7 @@ def test_move_warns_of_the_pool_while_it_holds_both_copies() -> None:
             lab, "add-disks", vm=name, disks=[{"kind": "fixed", "name": "data", "size": "1175 GB", "volume": "T1"}]
         )
     move = MoveStorage(lab.vms["FILES"].id, lab.volumes["T2"].id)
-    of_notice = try_afterward(lab.world, (move,), lambda: None)
+    of_notice = forecast_as_submitted(lab.world, (move,)).harm.afterward
 
     forecast = carry_out(lab, "move-storage", vm="FILES", volume="T2")
 
@@ -159,7 +159,7 @@ def test_move_that_starves_its_guest_warns_alike_everywhere_until_it_is_cured() 
     lab = database_beside_second_volume()
     move = MoveStorage(lab.vms["DB"].id, lab.volumes["Volume2"].id)
     of_dialog = preview(lab.world.fork(), PreviewQuestion((move,), ())).harm.afterward
-    of_notice = try_afterward(lab.world, (move,), lambda: None)
+    of_notice = forecast_as_submitted(lab.world, (move,)).harm.afterward
 
     forecast = carry_out(lab, "move-storage", vm="DB", volume="Volume2")
 
@@ -254,4 +254,4 @@ def test_repair_onto_a_new_drive_is_no_harm_of_replacing_it() -> None:
     *others, drive = pool.drives
     lab.world.cluster.put(replace(pool, drives=(*others, replace(drive, warning="Predictive Failure"))))
 
-    assert codes_of(try_afterward(lab.world, [ReplaceDrive(*drive.key)], lambda: None)) == []
+    assert codes_of(forecast_as_submitted(lab.world, [ReplaceDrive(*drive.key)]).harm.afterward) == []

@@ -18,9 +18,10 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
-from hvgui.gui.features.vms.import_vm.answer import forecast_brief, refusal_brief
+from hvgui.gui.features.vms.import_vm.answer import refusal_brief
 from hvgui.gui.features.vms.import_vm.job import draft_of
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
+from hvgui.lab.forecasts.judge import judge
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.conditions.importing import IMPORT
@@ -147,7 +148,8 @@ def test_dialog_shows_the_condition(case: Case, lab: Lab, grove: Cluster, export
     assert case.said in " ".join(draft.what_was_checked(grove).lines)
     if draft.requests:
         world = saved_world.restore(saved_world.snapshot(lab.world))
-        answer = forecast_brief(grove, draft.plan, preview(world, PreviewQuestion(draft.requests, ())))
+        tried = preview(world, PreviewQuestion(draft.requests, ()))
+        answer = judge(tried.harm, tried.consequences)
     else:
         answer = refusal_brief(draft.plan)
     if case.rating is UNKNOWN:

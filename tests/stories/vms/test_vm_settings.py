@@ -82,7 +82,7 @@ def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furni
     assert label_text(window, "limit note").startswith("Previously 100 %.")
     _page(window, "tags")["new tags"].value = "database, payroll"
     assert label_text(window, "problems") == "2 changes: processor limit, new tags"
-    assert window.answer.brief.rating is Rating.GOOD
+    qtbot.waitUntil(lambda: window.answer.brief.rating is Rating.GOOD)
     assert "Set-VMProcessor" in window.review.powershell.commands
     assert [name for name in window.listed if window.rows.is_marked(name)] == ["processor", "tags"]
     assert vms[VM].scheduling.limit_percent == 100, "nothing is asked for before Save"

@@ -10,10 +10,9 @@ from msgspec.structs import replace
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PENDING, Brief
 from hvgui.cluster.results.harm import NO_HARM, NOT_FORECAST, Harm
-from hvgui.cluster.results.harm_answer import remark_with, with_quiet_line, with_redundancy_second
+from hvgui.cluster.results.harm_answer import with_redundancy_second
 from hvgui.cluster.results.rating import NEUTRAL
-from hvgui.cluster.results.slow_disks import SLOW_DISKS
-from hvgui.gui.jobs.answers.sentences import with_reasons
+from hvgui.gui.jobs.answers.sentences import with_reasons, with_wait_in_quiet_line
 from hvgui.gui.jobs.answers.unknowns import with_unknowns
 from hvgui.gui.jobs.draft import ALREADY_SO_CODES, Draft
 from hvgui.gui.jobs.job import Job
@@ -43,12 +42,7 @@ def draft_answer(job: Job[Any], words: Brief, notes: Iterable[str] = (), reasons
     if not harm.fails and words.code != NOT_FORECAST:
         answer = replace(answer, outcome=" ".join(filter(None, (answer.outcome, *notes))))
         answer = with_reasons(answer, reasons)
-    answer = with_redundancy_second(answer)
-    # Who notices is worth the quiet line.
-    wait = remark_with(answer, SLOW_DISKS)
-    if wait is not None and not answer.outcome:
-        return with_quiet_line(answer, wait)
-    return answer
+    return with_wait_in_quiet_line(with_redundancy_second(answer))
 
 
 def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:

@@ -10,7 +10,9 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.brief import PENDING, WHY, Brief, Detail, Figure, Remark, brief_of
 from hvgui.cluster.results.harm import NOT_FORECAST
+from hvgui.cluster.results.harm_answer import remark_with, with_quiet_line
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.slow_disks import SLOW_DISKS
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
@@ -63,6 +65,14 @@ def with_reasons(answer: Brief, reasons: Iterable[str]) -> Brief:
     if lines and not answer.outcome:
         answer = replace(answer, outcome=lines.pop(0))
     return with_explanations(answer, lines)
+
+
+def with_wait_in_quiet_line(answer: Brief) -> Brief:
+    """Return the answer with how other VMs fare as its quiet line, if that is free. Who notices is worth it."""
+    wait = remark_with(answer, SLOW_DISKS)
+    if wait is None or answer.outcome:
+        return answer
+    return with_quiet_line(answer, wait)
 
 
 def with_explanations(answer: Brief, lines: Iterable[str]) -> Brief:

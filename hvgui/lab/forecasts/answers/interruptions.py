@@ -18,8 +18,8 @@ from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
 
 def list_interruptions(cluster: Cluster, requests: Sequence[Request]) -> Iterator[Remark]:
     """Yield a warning for each VM whose clients notice its return to a checkpoint, or that restarts for a change."""
-    for vm in _restarted_for_changes(cluster, requests):
-        yield Remark(Rating.WARNING, f"{vm.name} is unavailable while it restarts.", INTERRUPTS, vm.name)
+    for restarted in _restarted_for_changes(cluster, requests):
+        yield Remark(Rating.WARNING, f"{restarted.name} is unavailable while it restarts.", INTERRUPTS, restarted.name)
     for request in requests:
         vm = request.vm_in(cluster)
         if vm is None or not isinstance(request, ApplySnapshot | RevertVm):

@@ -258,9 +258,8 @@ def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> 
     record = small_record((small_vm(0, owner=2), small_vm(1, owner=2)), nodes=3, profile=PROFILES["2022"])
     record = replace(record, networks=record.networks[:1])
     cut = (_firewall(2),)
-    first, second, *_ = _consequences(_cluster(record), cut)
-    assert "If that lasts longer than 4 min, 2 VMs will start on other nodes." in first
-    assert second.startswith("2 VMs will be paused until then")
+    loss, *_ = _consequences(_cluster(record), cut)
+    assert "If that lasts longer than 4 min, 2 VMs will start on other nodes. 2 VMs will be paused until then" in loss
     empty, *_ = _consequences(_cluster(replace(record, vms=())), cut)
     assert empty == "NODE3 will lose communication with the other nodes. The Cluster service will stop there."
     volumes = tuple(replace(one, share="\\\\SOFS1\\VMs") for one in record.volumes)

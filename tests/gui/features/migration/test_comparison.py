@@ -30,7 +30,7 @@ from hvgui.gui.features.migration.comparison_side import (
 )
 from hvgui.gui.features.migration.migrate.figures import compare
 from hvgui.gui.features.migration.migrate.sentences import brief_before
-from hvgui.gui.features.overview.drops import with_forecast
+from hvgui.gui.features.overview.drops import DropPlan, judged_offer
 from hvgui.gui.graphs.plotting.plot import value_at
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.measurements.migration_series import series_of_ended
@@ -190,7 +190,8 @@ def test_migrate_compare_and_a_drag_judge_the_slow_end_alike(context, blackout_s
     kind = TaskKind.LIVE_MIGRATION
     side = side_with(context, forecast)
     assert brief_before(forecast, kind, "VM00", "HOST2", is_real=True).rating is rating
-    assert with_forecast(DropOffer(Rating.GOOD, "Can host VM00", ""), forecast, is_real=True).tone is rating
+    offer = DropOffer(Rating.UNKNOWN, "Can host VM00")
+    assert judged_offer(context.cluster, DropPlan((), (), offer), offer, forecast).tone is rating
 
     is_promised = rating is Rating.GOOD
     assert ("won't notice" in words_of(side)) == is_promised

@@ -157,7 +157,7 @@ def test_a_node_promises_only_the_vms_that_fit_together() -> None:
     )
     assert plan.offer is not None
     assert (plan.offer.tone, plan.offer.headline) == (Rating.WARNING, "Can host 3 of 4 VMs")
-    assert plan.offer.detail == "VM02 needs 12 GB, and the others leave 6 GB."
+    assert plan.offer.detail == "VM02 is left out. VM02 needs 12 GB, and the others leave 6 GB."
     assert plan_drop(cluster, (VmId(0),), node_ref(0)).offer is None
 
 

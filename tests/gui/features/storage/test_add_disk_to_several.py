@@ -13,6 +13,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of as own_words
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisks, draft_for_several
+from hvgui.gui.jobs.answers.draft_answer import draft_answer
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
@@ -58,7 +59,7 @@ def test_each_disk_is_on_the_volume_of_its_vm_unless_one_is_selected(lab, place,
 
 def test_vm_for_which_the_others_leave_no_space_is_left_out_by_name(lab):
     job = _drafted(lab, EqualDisks(VMS, _share_of_room(lab, 0.55), DiskKind.FIXED))
-    answer = own_words(job, None)
+    answer = draft_answer(job, own_words(job, None))
     assert (answer.rating, job.verb) == (Rating.WARNING, "&Add 2 of 3")
     assert answer.sentence.startswith("VM02 is left out. Volume1 has ")
     lab.finish(lab.send(job, job.draft))

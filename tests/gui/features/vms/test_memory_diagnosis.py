@@ -10,17 +10,15 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, find_peak_demand, replace_load
+from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, find_peak_demand
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.vms.memory.demand_patterns import steady_demand
-from hvgui.gui.features.vms.memory.diagnosis import MemoryDiagnosis, doubt_on
+from hvgui.gui.features.vms.memory.diagnosis import MemoryDiagnosis
 from hvgui.gui.features.vms.memory.outlook import MemoryPath
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.requests.checks.memory.memory_shortage import find_shortage
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
-from tests.harness.inventories.collected_inventories import cluster_of, sound_inventory
-from tests.harness.inventories.less_knowledge import OMISSIONS
 
 
 def judge(cluster, vm, path, peak_bytes=None):
@@ -108,43 +106,10 @@ def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
     assert "is out of memory" in judge(Cluster(memory_record(vms)), vm, path).text
 
 
-@pytest.mark.parametrize(
-    ("cut", "doubt"),
-    [
-        ("without the memory of one VM", "these sizes are assumed"),
-        ("without the memory of nodes", "free memory is assumed"),
-        ("without the state of one VM", "may be running"),
-    ],
-)
-def test_remark_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
-    inventory = sound_inventory()
-
-    def doubted():
-        cluster = cluster_of(inventory, tmp_path)
-        doubts = (doubt_on(cluster, vm, is_demand_given=True) for vm in cluster.vms.values())
-        return [(remark.text, remark.rating.value) for remark in doubts if remark]
-
-    assert not doubted()
-    OMISSIONS[cut](inventory)
-    assert {tone for _, tone in doubted()} == {"warning"}
-    assert any(doubt in words for words, _ in doubted())
-
-
-@pytest.mark.parametrize("is_dynamic", [False, True])
-def test_remark_on_an_assumed_demand_is_only_good_once_it_is_measured(is_dynamic, tmp_path):
-    inventory = sound_inventory() | {"history": [], "samples": []}
-    cluster = cluster_of(inventory, tmp_path)
-    vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
-    assert doubt_on(cluster, vm, is_demand_given=False).rating is Rating.UNKNOWN
-    assert doubt_on(cluster, vm, is_demand_given=True) is None
-    played = replace_load(cluster, vm, replace(vm.load, memory=steady_demand(vm, GIB)), is_played=True)
-    assert doubt_on(cluster, played, is_demand_given=False).rating is Rating.UNKNOWN
-
-
 CALM_PATH = MemoryPath(*(np.full(3, size * GIB) for size in (1.0, 0.8, 20.0)))
 
 
-@pytest.mark.parametrize(("peak_gb", "code"), [(29, ""), (31, "node-is-too-small")])
+@pytest.mark.parametrize(("peak_gb", "code"), [(29, ""), (31, "unmet-demand")])
 def test_later_peak_has_to_fit_on_the_node(peak_gb, code):
     vm = dynamic_guest(0, maximum_mib=64 * 1024)
     assert judge(Cluster(memory_record([vm], gigabytes=30)), vm, CALM_PATH, peak_gb * GIB).code == code
@@ -155,20 +120,11 @@ def test_later_peak_has_to_fit_on_the_node(peak_gb, code):
     [
         (DemandBasis.MOMENTS, Rating.GOOD, "has enough now"),
         (DemandBasis.HOURLY_MEANS, Rating.GOOD, "highest hourly mean"),
-        (None, Rating.UNKNOWN, "assumed"),
     ],
 )
 def test_good_news_promises_no_more_than_was_read(basis, rating, words):
     vm = dynamic_guest(0)
-    peak = basis and PeakDemand(GIB, basis, vm.load.memory, GIB)
+    peak = PeakDemand(GIB, basis, vm.load.memory, GIB)
     remark = MemoryDiagnosis(Cluster(memory_record([vm])), vm, CALM_PATH, peak=peak).remark()
     assert remark.rating is rating
     assert words in " ".join(remark.lines[:2])
-
-
-@pytest.mark.parametrize(("is_lower_bound", "rating"), [(False, Rating.GOOD), (True, Rating.UNKNOWN)])
-def test_only_figure_of_a_table_earns_no_green(is_lower_bound, rating):
-    vm = dynamic_guest(0, 512)
-    path = MemoryPath(np.full(3, GIB), np.full(3, GIB / 2), np.full(3, GIB))
-    peak = PeakDemand(GIB / 2, DemandBasis.MOMENTS, vm.load.memory, GIB, is_lower_bound=is_lower_bound)
-    assert MemoryDiagnosis(Cluster(memory_record([vm])), vm, path, peak=peak).remark().rating is rating

@@ -45,9 +45,9 @@ from hvgui.gui.details.failure_forecast import failure_forecast_of
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
 from hvgui.gui.features.health.what_if.answer import badness_of
 from hvgui.gui.features.overview.top_line import assess as overview_verdicts
-from hvgui.gui.features.vms.import_vm.answer import forecast_brief
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.lab.forecasts.forecast import forecast, forecast_of
+from hvgui.lab.forecasts.judge import judge
 from hvgui.lab.forecasts.nodes.balancing import plan_balance, request_for_move
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.lab.forecasts.reduced_world import reduced_state
@@ -191,10 +191,8 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
     )
     list(planning.steps())
     plan = planning.plan
-    answer = preview(
-        saved_world.restore(saved_world.snapshot(world)), PreviewQuestion(plan.requests, (), assesses=True)
-    )
-    brief = forecast_brief(cluster, plan, answer)
+    answer = preview(saved_world.restore(saved_world.snapshot(world)), PreviewQuestion(plan.requests, ()))
+    brief = judge(answer.harm, answer.consequences)
     assert brief.rating.is_trouble
     assert "won't sustain a node failure" in brief.text
 

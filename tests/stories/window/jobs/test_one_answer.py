@@ -18,7 +18,7 @@ from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
-from hvgui.requests.checks.vms.revert_warnings import warn_of_earlier_state
+from hvgui.requests.checks.vms.revert_warnings import earlier_state_warnings
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -286,5 +286,5 @@ def test_rehearsed_revert_warns_of_a_domain_controller_as_the_real_step_does(qtb
 
     dialog = open_job_dialog(qtbot, app, "vm.revert", vm_ref(vm.id))
 
-    (warning,) = warn_of_earlier_state(vm)
-    assert warning in [remark.text for remark in dialog.answer.brief.remarks]
+    (warning,) = earlier_state_warnings(vm)
+    assert warning.message in [remark.text for remark in dialog.answer.brief.remarks]

@@ -45,7 +45,6 @@ class BalanceJob(Job[BalanceDraft]):
     """Runs a balancing plan. Each move is a part, and those of later rounds stay `SENT` until their turn."""
 
     empty_draft = BalanceDraft(is_checking=True)
-    is_judged = True
     send_text = "&Balance"
     cancel_text = "&Cancel migration"
     again_text = "&Plan again"

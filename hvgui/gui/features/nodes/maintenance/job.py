@@ -122,7 +122,6 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     """A rehearsal of a maintenance plan. It also sets the speed of the lab's clock, and restores it afterward."""
 
     empty_draft = MaintenanceDraft(is_checking=True)
-    is_judged = True
     send_text = "Re&hearse"
     cancel_text = "Cancel &maintenance..."
     again_text = "Plan an&other night"

@@ -28,7 +28,6 @@ RESTART_TEXT = "&Restart and apply"
 class MemoryJob(Job[MemoryDraft]):
     """A change of memory settings. Memory keeps moving afterward, so the job goes on forecasting when it's over."""
 
-    is_judged = True
     empty_draft = MemoryDraft()
     shows_present_memory = True
     send_text = "&Apply"

@@ -1,0 +1,59 @@
+"""A change of memory isn't green on a figure that is only assumed."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, replace_load
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.vms.memory.demand_patterns import steady_demand
+from hvgui.requests.checks.memory import memory_doubts as module
+from hvgui.requests.checks.memory.memory_doubts import memory_doubts
+from hvgui.requests.core.problems import is_unknown
+from tests.harness.inventories.collected_inventories import cluster_of, sound_inventory
+from tests.harness.inventories.less_knowledge import OMISSIONS
+
+
+def _doubts(cluster, vm):
+    return memory_doubts(cluster, vm, vm.memory.settings)
+
+
+@pytest.mark.parametrize(
+    ("cut", "words"),
+    [
+        ("without the memory of one VM", "these sizes are assumed"),
+        ("without the memory of nodes", "free memory is assumed"),
+        ("without the state of one VM", "may be running"),
+    ],
+)
+def test_assumed_memory_is_a_doubt(cut, words, tmp_path):
+    inventory = sound_inventory()
+
+    def doubts():
+        cluster = cluster_of(inventory, tmp_path)
+        return [doubt for vm in cluster.vms.values() for doubt in _doubts(cluster, vm) if words in doubt.message]
+
+    assert not doubts()
+    OMISSIONS[cut](inventory)
+    assert doubts()
+    assert all(map(is_unknown, doubts()))
+
+
+@pytest.mark.parametrize("is_dynamic", [False, True])
+def test_assumed_demand_is_a_doubt_also_while_another_is_played(is_dynamic, tmp_path):
+    cluster = cluster_of(sound_inventory() | {"history": [], "samples": []}, tmp_path)
+    vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
+    played = replace_load(cluster, vm, replace(vm.load, memory=steady_demand(vm, GIB)), is_played=True)
+    for guest in (vm, played):
+        (doubt,) = _doubts(cluster, guest)
+        assert doubt.message == f"The demand of {vm.name} wasn't read, so it is assumed."
+
+
+@pytest.mark.parametrize("is_lower_bound", [False, True])
+def test_only_figure_of_a_table_is_a_doubt(is_lower_bound, tmp_path, monkeypatch):
+    cluster = cluster_of(sound_inventory(), tmp_path)
+    vm = next(one for one in cluster.vms.values() if one.assigned_bytes)
+    peak = PeakDemand(GIB / 2, DemandBasis.MOMENTS, vm.load.memory, GIB, is_lower_bound=is_lower_bound)
+    monkeypatch.setattr(module, "find_peak_demand", lambda *_: peak)
+    assert bool(_doubts(cluster, vm)) is is_lower_bound
