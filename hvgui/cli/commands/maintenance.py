@@ -51,7 +51,8 @@ examples:
 
 JSON keys:
   duration_seconds (null if maintenance doesn't complete), fits_window (with every seed), can_work, answer (yes, no or
-    unknown), verdict, stopped, cluster, title, start, end, window_seconds, install_seconds, restart_seconds, options
+    unknown), rating (good, warning, bad or unknown), verdict, stopped, cluster, title, start, end, window_seconds,
+    install_seconds, restart_seconds, options
   range: runs, runs_that_fit, min_seconds, max_seconds
   speed_range_seconds: the fast and the slow end, if a real cluster's speed is a guess; fits_window holds for both
   nodes: list of name, result, seconds, steps (step, start_seconds, seconds), vms_moved, vms_interrupted,

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.past_nights import NightStep
@@ -51,6 +52,7 @@ from hvgui.lab.maintenance.alternatives import with_ways_out_of_other_runs
 from hvgui.lab.maintenance.choices import filled_in, requests_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.night import run_night
+from hvgui.lab.maintenance.night_harm import REDUNDANCY_KINDS, judge_plan
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.requests.checks.memory.surplus_warnings import WAITING_SURPLUS
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
@@ -288,7 +290,8 @@ def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
     (finding,) = of_kind(forecast, kind)
     assert re.search(words, finding.text), finding.text
     assert [way.label for way in finding.ways_out] == labels
-    assert forecast.rating is (Rating.UNKNOWN if finding.gap else finding.rating)
+    color = Rating.UNKNOWN if finding.gap or kind in REDUNDANCY_KINDS else finding.rating
+    assert judge_plan(forecast, Cluster(make())).rating is color
     assert forecast.answer != "yes"
     assert forecast.can_work == (kind not in (FindingKind.STOPS, FindingKind.PROTECTED, FindingKind.TOO_LONG))
     is_prevented = kind in (FindingKind.STOPS, FindingKind.PROTECTED)

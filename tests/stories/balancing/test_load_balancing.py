@@ -97,7 +97,8 @@ def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, f
     cluster = cluster_of(app)
     _overload(qtbot, app)
     dialog = _recommendation(qtbot, app)
-    assert "NODE1 has used 95% of its processor time over the last 5 minutes, which exceeds 85%." in dialog.answer.text
+    reason = "NODE1 has used 95% of its processor time over the last 5 minutes, which exceeds 85%."
+    qtbot.waitUntil(lambda: reason in dialog.answer.text)
     assert "NODE1 goes from 9" in dialog.answer.text
     (tip,) = cluster.tips.all
     assert [(move.vm, move.target) for move in dialog.list.moves] == [(tip.vm, tip.target)]
@@ -161,7 +162,7 @@ def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -
     dialog = _recommendation(qtbot, app, speed=20.0)
     assert app.bridge is not None
     assert app.bridge.time_ns < 360 * 10**9
-    assert "Waiting for the migration hours, which begin at 00:06" in dialog.answer.text
+    qtbot.waitUntil(lambda: "Waiting for the migration hours, which begin at 00:06" in dialog.answer.text)
     (tip,) = cluster.tips.all
     _play(app)
     qtbot.waitUntil(lambda: any(vm.owner != NodeId(0) for vm in cluster.vms.values()))

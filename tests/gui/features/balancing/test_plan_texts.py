@@ -10,13 +10,15 @@ from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
-from hvgui.cluster.results.harm import NO_HARM
-from hvgui.cluster.results.harm_answer import rated
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.balancing.balance.expected_cluster import ExpectedCluster
 from hvgui.gui.features.balancing.balance.plan_texts import nothing_to_move, plan_brief
 from hvgui.gui.model.bridge import Bridge
+from hvgui.lab.forecasts.judge import judge
+from hvgui.lab.forecasts.nodes.balancing import caveats_of_plan
 from tests.harness.clusters.small_cluster import small_record, small_vm
 
 WHY = "the target node doesn't have enough memory at that time"
@@ -39,6 +41,10 @@ def plan_over(cluster: Cluster, *, policy: Policy = Policy.SPREAD, moves: int = 
         40.0,
         (NodeId(2),) if policy is Policy.PACK else (),
     )
+
+
+def judged(cluster: Cluster, plan: BalancePlan) -> Brief:
+    return judge(Harm(caveats=tuple(caveats_of_plan(cluster, plan))), plan.assessment, plan_brief(cluster, plan))
 
 
 def test_skipped_vms_are_listed_with_their_reasons(office_bridge: Bridge) -> None:
@@ -110,7 +116,7 @@ def test_a_node_that_comes_into_service_is_no_difference(state_before: NodeState
 def test_plan_that_costs_n_minus_1_capacity_leads_with_that(office_bridge: Bridge) -> None:
     cluster, plan = office_bridge.cluster, plan_over(office_bridge.cluster, left_out=0)
     rows = tuple(replace(row, covered_before=True, covered_after=row.node != 0) for row in plan.nodes)
-    brief = rated(plan_brief(cluster, replace(plan, nodes=rows, score_before=0.2, score_after=0.3)), NO_HARM)
+    brief = judged(cluster, replace(plan, nodes=rows, score_before=0.2, score_after=0.3))
     name = cluster.nodes[NodeId(0)].name
     assert brief.sentence == f"The cluster will no longer survive the failure of {name}."
     assert "The load will be less even." in brief.text
@@ -125,7 +131,7 @@ def test_missing_capacity_says_whether_the_plan_costs_it(office_bridge: Bridge, 
         Aspect.N_MINUS_1, Rating.BAD, "No N-1", "VM stays offline.", "Then VM stays offline.", subject=WHOLE_CLUSTER
     )
     plan = replace(plan, nodes=(first, *plan.nodes[1:]), assessment=Assessment((statement,), "no"))
-    brief = plan_brief(office_bridge.cluster, plan)
+    brief = judged(office_bridge.cluster, plan)
     assert brief.rating is (Rating.WARNING if was_covered else Rating.GOOD)
     assert ("It has none without the plan either." in brief.text) is not was_covered
     assert "VM stays offline." in brief.text

@@ -91,10 +91,10 @@ def test_more_static_memory_can_end_failover() -> None:
     assert row_of(forecast)[FAILOVER].warns
 
 
-def test_drain_is_not_lasting_and_keeps_its_note() -> None:
+def test_drain_tells_the_failover_that_it_ends_in_a_note() -> None:
     forecast = two_full_nodes().forecast("drain-node", node="A")
 
-    assert not forecast.brief.afterward
+    assert FAILOVER not in row_of(forecast)
     assert any(isinstance(remark, RedundancyNote) for remark in forecast.brief.remarks)
 
 
