@@ -521,6 +521,7 @@ class LabMaintenancePlan:
         return maintenance_report(
             self.forecast,
             self.cluster,
+            rating=judge_plan(self.forecast, self.cluster).rating,
             lab_name=lab_name,
             night=self.real_night,
             last_night=self.last_night,

@@ -84,6 +84,7 @@ def maintenance_report(
     forecast: MaintenanceForecast,
     cluster: Cluster,
     *,
+    rating: Rating = Rating.UNKNOWN,
     lab_name: str = "",
     night: RealNight | None = None,
     last_night: NightComparison | None = None,
@@ -92,7 +93,7 @@ def maintenance_report(
     """Return the HTML file.
 
     `cluster` is the one that the plan was made for, before any of its changes. `night` is from the transcript of the
-    real maintenance, and `last_night` from the cluster's own logs.
+    real maintenance, and `last_night` from the cluster's own logs. `rating` is the judge's.
     """
     protected = _protected_names(forecast, cluster)
     actual = () if night is None else real_rows(forecast, night)
@@ -108,6 +109,7 @@ def maintenance_report(
             caveat=caveat,
             stand_ins=stand_in_note(cluster),
             forecast=forecast,
+            color=rating,
             knows={stage.name.lower(): stage in forecast.stages for stage in Stage},
             facts=list(_facts(forecast, cluster, lab_name)),
             choices=list(_choices(forecast, cluster)),

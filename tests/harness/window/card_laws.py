@@ -161,7 +161,8 @@ def list_early_answers(dialog: JobDialog, brief: Brief) -> Iterator[str]:
     job = dialog.job
     is_caution = not job.backend.is_simulated and brief.rating.is_trouble
     is_early = job.draft.is_checking or (job.draft.can_be_sent and job.forecast.is_coming)
-    if is_early and not is_caution and (brief.rating, brief.code) != (Rating.UNKNOWN, PENDING):
+    is_of_draft = not getattr(dialog, "shows_transcript", False)
+    if is_early and is_of_draft and not is_caution and (brief.rating, brief.code) != (Rating.UNKNOWN, PENDING):
         yield "the card has an answer before the judgment"
 
 

@@ -27,6 +27,7 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
 from hvgui.lab.maintenance.choices import PlanError, node_nights, requests_of
+from hvgui.lab.maintenance.night_harm import judge_plan
 from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, plan_maintenance
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
@@ -106,7 +107,8 @@ def test_defaults_come_near_a_published_run() -> None:
 @pytest.mark.thorough
 def test_seeds_give_a_range_and_only_then_a_yes() -> None:
     first = plan_maintenance(new_world(TINY, 7), SOON, stages=())
-    assert (first.answer, first.rating, first.end_range_ns) == ("unknown", Rating.UNKNOWN, None)
+    assert (first.answer, first.end_range_ns) == ("unknown", None)
+    assert judge_plan(first, new_world(TINY).cluster).rating is Rating.UNKNOWN
     assert "the range of the end" in first.not_known
     forecast = plan_maintenance(new_world(TINY, 7), SOON, stages=(Stage.RANGE,))
     assert forecast.night == first.night

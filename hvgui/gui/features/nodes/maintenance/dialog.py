@@ -214,6 +214,11 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
 
     # The answer and the right side
 
+    @property
+    def shows_transcript(self) -> bool:
+        """Whether the card and the right side are about a real night, and not about the plan."""
+        return self._shown_night is not None
+
     def brief(self) -> Brief:
         if self._shown_night is not None:
             return transcript_answer(self._shown_night, self.job.cluster.name)

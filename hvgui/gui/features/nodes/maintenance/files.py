@@ -28,6 +28,7 @@ from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.lab.health.lab_caveat import lab_caveat
 from hvgui.lab.maintenance.choices import requests_of
 from hvgui.lab.maintenance.last_night import without_night
+from hvgui.lab.maintenance.night_harm import judge_plan
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -128,6 +129,7 @@ class PlanFiles(QObject):
         page = maintenance_report(
             forecast,
             planning.cluster,
+            rating=judge_plan(forecast, planning.cluster).rating,
             lab_name=self._bridge.name,
             night=self.real_night,
             last_night=last_night,
