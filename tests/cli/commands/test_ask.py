@@ -12,6 +12,8 @@ from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.lab.forecasts.judge import reasons_of
+from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
@@ -104,3 +106,17 @@ def test_refusal_by_an_affinity_rule_names_the_key_that_ignores_it(
     assert main(asked) == 1
     assert "add ignore_affinity_rules=true" in capsys.readouterr().out
     assert main([*asked, "ignore_affinity_rules=true"]) == 0
+
+
+@pytest.mark.parametrize(("startup", "rating"), [("12 GB", "good"), ("40 GB", "warning")])
+def test_warnings_and_rating_are_those_of_the_forecast(tmp_path, capsys, startup, rating):
+    """With SQL's 30 GB, A has 32 GB free, which only the trial compares with the next start of APP."""
+    lab = lab_of(nodes_of("AB", 64) + static_vm("APP", "A", 8, 'state = "off"') + static_vm("SQL", "A", 30))
+    lab.save(path := tmp_path / "tight.hvlab")
+    forecast = lab.forecast("set-memory", vm="APP", memory={"startup": startup})
+
+    assert main(["ask", str(path), "set-memory", "vm=APP", f'memory={{startup = "{startup}"}}', "--json"]) == 0
+
+    output = json.loads(capsys.readouterr().out)
+    assert output["rating"] == rating == forecast.brief.rating.name.lower()
+    assert output["outcomes"][0]["warnings"] == [reason.text for reason in reasons_of(forecast.brief)]

@@ -21,7 +21,7 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.live_query import user_changes
-from hvgui.lab.forecasts.judge import own_warnings
+from hvgui.lab.forecasts.judge import judge, own_warnings
 
 JOBS = ("MigrateJob", "AddDiskJob", "ImportJob", "MemoryJob", "MoveStorageJob", "NewVmJob")
 """By their names, so that a story only imports the dialogs that it opens."""
@@ -154,6 +154,9 @@ def list_own_ratings(dialog: JobDialog) -> Iterator[str]:
         return
     for warning in own_warnings(dialog.draft_brief(), *trial):
         yield f"the window rates a draft by a rule of its own: {warning.key} {warning.text}"
+    is_of_draft = job.status() is None and not getattr(dialog, "shows_transcript", False)
+    if is_of_draft and job.backend.is_simulated and dialog.brief().rating is not judge(*trial).rating:
+        yield "the card has another color than the judge's"
 
 
 def list_early_answers(dialog: JobDialog, brief: Brief) -> Iterator[str]:
