@@ -93,4 +93,5 @@ def test_emulated_adapter_takes_no_more_than_its_100_mbit() -> None:
     lab = _migrating_beside(110, more="integration_components = false")
 
     assert _rate_of_migration(lab.world) == pytest.approx(_link_rate(lab) - 12.5 * _MB)
+    lab.run_until_idle()
     assert metrics_sample(lab.world).vm_sent_bytes_per_second[0] == pytest.approx(12.5 * _MB)

@@ -65,6 +65,7 @@ ONLY_IN_A_LAB: dict[str, dict[str, str]] = {
         for kind in _WITH_ENTERED.split()
     },
     "CloneVm": {"guid": _NEW_ID},
+    "ResizeVm": {"skips_restart": "Only a lab can do that. The script always restarts the VM."},
     "ImportVm": {
         **{f"machine.{field}": reason for field, reason in _IMPORTED_VM.items()},
         "to_folder": "The paths of the disks, which are sent, begin with it.",

@@ -7,7 +7,11 @@ from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder
 from hvgui.lab.forecasts.observed.guest_shares import FEWER_DISK_OPERATIONS
 from hvgui.requests.core.problems import REDIRECTED_SHARED_DISK
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
@@ -83,3 +87,16 @@ def test_job_warns_if_the_guest_then_starves() -> None:
     forecast = lab.forecast("move-coordinator", volume=lab.volumes[0].name, to="B")
 
     assert (forecast.brief.rating, forecast.brief.code) == (Rating.WARNING, FEWER_DISK_OPERATIONS)
+
+
+def test_shortcuts_give_the_same_traffic() -> None:
+    lab = guest_cluster(iops=8000, speed="100 Mbit")
+    lab.ask("move-coordinator", volume=lab.volumes[0].name, to="B")
+    state = saved_world.snapshot(lab.world)
+    worlds = [saved_world.restore(state, shortcuts=shortcuts) for shortcuts in (True, False)]
+
+    for world in worlds:
+        run.advance_to(world, world.now_ns + nanoseconds(100), Recorder())
+
+    fast, plain = (metrics_sample(world).vm_iops.tolist() for world in worlds)
+    assert fast == plain
