@@ -88,7 +88,10 @@ def _choose_file(window: MaintenanceDialog, path: Path) -> None:
 
 
 def _is_withheld(window: MaintenanceDialog) -> bool:
-    buttons = (window.buttons.main, window.save_report, window.save_runbook)
+    """Rehearse stays enabled while the night is simulated, and keeps a press."""
+    if not window.job.why_not_send():
+        return False
+    buttons = (window.save_report, window.save_runbook)
     return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.sheet.findings.isEnabled()
 
 
