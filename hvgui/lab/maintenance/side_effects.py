@@ -32,6 +32,9 @@ from hvgui.requests.verdicts.afterward import judge_afterward
 
 _SHOWN_BY_THE_NIGHT = ("not-clustered", "protected", "drive-failing", WAITING_SURPLUS)
 """The warnings of the plan's check that only foresee what has a finding of its own, if it comes true."""
+_MAX_VMS_OBSERVED = 8_000
+"""Health's findings take as long as the turn of a node in the largest cluster. They are compared for the first batch,
+and for further ones until so many VMs have been looked at. The margins are compared for all."""
 
 
 class SideEffectWatch:
@@ -44,6 +47,7 @@ class SideEffectWatch:
         self._requests = requests_of(start.cluster, choices)
         self._without_night = CourseWithoutJob(start, self._requests)
         self._seen_batch: tuple[NodeId, ...] = ()
+        self._observed_vm_count = 0
         self._warnings: dict[str, tuple[tuple[NodeId, ...], AfterwardAnswer]] = {}
         """The first warning of each code, with the nodes that were down. Without any, it outlasts the night."""
 
@@ -54,7 +58,9 @@ class SideEffectWatch:
             return
         if batch and not any(world.cluster.nodes[node].is_up for node in batch):
             self._seen_batch = batch
-            for warning in self._find_warnings(world.fork()):
+            observes = self._observed_vm_count < _MAX_VMS_OBSERVED
+            self._observed_vm_count += len(world.cluster.vms)
+            for warning in self._find_warnings(world.fork(), observes=observes):
                 self._warnings.setdefault(warning.code, (batch, warning))
 
     def look_at_end(self, world: World) -> None:
@@ -77,17 +83,19 @@ class SideEffectWatch:
             batch, _ = self._warnings[warning.code]
             yield self._as_finding(batch, warning)
 
-    def _find_warnings(self, world: World) -> list[AfterwardAnswer]:
+    def _find_warnings(self, world: World, *, observes: bool = True) -> list[AfterwardAnswer]:
         if self._choices.has_failure:
             return []  # It would answer for the failure.
         before = self._start.cluster
-        without_night_at = partial(self._without_night.world_at, is_late=self._is_late)
         answers = judge_afterward(
             before,
             world.cluster,
             lambda: self._without_night.cluster_at(world.now_ns, self._is_late) or before,
             asks_failures=False,
         )
+        if not observes:
+            return warnings_among(answers)
+        without_night_at = partial(self._without_night.world_at, is_late=self._is_late)
         observer = Observer(self._requests, Sides(self._start, world, without_night_at), self._is_late)
         return warnings_among((*answers, *observer.find_in_records((), ())))
 
