@@ -178,7 +178,8 @@ class Headlines:
 
     def follow_job(self, job: Job) -> None:
         """Begin anew if the question is another one. That can be over before the card is drawn."""
-        basis = (job.draft.requests, job.draft.is_checking, user_changes(job.bridge), job.bridge.revision)
+        asked = (job.draft.requests, job.draft.wanted, job.draft.input_error)
+        basis = (asked, job.draft.is_checking, user_changes(job.bridge), job.bridge.revision)
         if basis != self._basis:
             self._basis = basis
             self._shown = []

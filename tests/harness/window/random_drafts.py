@@ -64,9 +64,8 @@ def _change_an_input(dialog: JobDialog, random: Random) -> None:
     fields = (field for field in dialog.page.findChildren(Field) if field.isVisibleTo(dialog) and field.isEnabled())
     of_draft = (field for field in fields if not {"source", "demand"} & set(field.control.objectName().split()))
     options = [(field, values) for field in of_draft if (values := _other_values(field))]
-    for targets in dialog.findChildren(TargetList):
-        if targets.isVisibleTo(dialog) and targets.topLevelItemCount():
-            options.append((targets, list(range(targets.topLevelItemCount()))))
+    lists = (targets for targets in dialog.findChildren(TargetList) if targets.isVisibleTo(dialog))
+    options += ((targets, range(targets.topLevelItemCount())) for targets in lists if targets.topLevelItemCount())
     if not options:
         return
     widget, values = random.choice(options)

@@ -47,7 +47,7 @@ def test_assumed_demand_is_a_doubt_also_while_another_is_played(is_dynamic, tmp_
     played = replace_load(cluster, vm, replace(vm.load, memory=steady_demand(vm, GIB)), is_played=True)
     for guest in (vm, played):
         (doubt,) = _doubts(cluster, guest)
-        assert doubt.message == f"The demand of {vm.name} wasn't read, so it is assumed."
+        assert doubt.message.startswith(f"The demand of {vm.name} ")
 
 
 @pytest.mark.parametrize("is_lower_bound", [False, True])

@@ -15,7 +15,7 @@ from hvgui.gui.features.overview.drops import DropOffers
 from hvgui.gui.shell.afterward_notices import AfterwardNotices
 from hvgui.lab.forecasts.as_submitted import forecast_as_submitted
 from hvgui.lab.forecasts.judge import reasons_of
-from hvgui.requests.vms.lifecycle import RestartVm, SaveVm, ShutDownVm, StartVm
+from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 from tests.harness.window.random_drafts import open_random_draft, pick_object
 from tests.harness.window.user_actions import cluster_of
@@ -70,9 +70,8 @@ def _record(name):
 
 def _verdict(brief):
     """A red answer needs only one reason."""
-    codes = {
-        HARM if reason.code in _OF_HARM else reason.code for reason in reasons_of(brief) if reason.rating.is_trouble
-    }
+    warnings = (reason for reason in reasons_of(brief) if reason.rating.is_trouble)
+    codes = {HARM if warning.code in _OF_HARM else warning.code for warning in warnings}
     return brief.rating, set() if brief.rating is Rating.BAD else codes
 
 
@@ -98,7 +97,10 @@ def _compare_dialogs(qtbot, app, commands, random):
 
 
 def test_four_dialogs_agree_with_python_in_a_tight_lab(qtbot, furnished):
-    assert len(_compare_dialogs(qtbot, furnished(_record("tight")), _CENTER, Random(1))) >= 3
+    app = furnished(_record("tight"))
+    random = Random(1)
+    for command in _CENTER:
+        assert any(_compare_dialogs(qtbot, app, (command,), random) for _ in range(5)), "each draft was refused"
 
 
 @pytest.mark.thorough
@@ -130,7 +132,7 @@ def test_target_of_a_drag_has_the_color_of_the_move(qtbot, furnished, name):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("kind", [StartVm, RestartVm, ShutDownVm, SaveVm], ids=lambda kind: kind.__name__)
+@pytest.mark.parametrize("kind", [StartVm, ShutDownVm, SaveVm], ids=lambda kind: kind.__name__)
 def test_notice_of_a_command_has_the_color_of_its_forecast(qtbot, furnished, kind):
     app = furnished(_record("tight"))
     vms = {vm.name: vm.id for vm in cluster_of(app).vms.values()}

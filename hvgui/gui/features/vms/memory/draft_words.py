@@ -85,8 +85,10 @@ def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief
     if notes and outlook.drafted_settings(vm).most_bytes != vm.memory.settings.most_bytes:
         lines.insert(0, tr("Its maximum exceeds {node}'s memory.", node=outlook.cluster.nodes[vm.owner].name))
     quiet_line, *explanations = filter(None, (_describe_other_job(outlook), *lines, _describe_scope(outlook)))
-    effect = tr("Nothing is interrupted.") if outlook.is_measured else tr("Clients stay connected.")
-    words = Brief(headline, Rating.GOOD, tuple(notes), outcome=f"{quiet_line} {effect}", code=PROMISE)
+    if vm.is_running:
+        effect = tr("Nothing is interrupted.") if outlook.is_measured else tr("Clients stay connected.")
+        quiet_line = f"{quiet_line} {effect}"
+    words = Brief(headline, Rating.GOOD, tuple(notes), outcome=quiet_line, code=PROMISE)
     return with_explanations(words, explanations)
 
 
