@@ -73,7 +73,7 @@ _OTHER_JOB = ask("add-disks", vm="APP01", disks=[{"kind": "fixed", "name": "x", 
 
 FIGURES = {
     "Live migrate...": (
-        ("more memory", ask("resize-vm", vm=VM, memory="32 GB"), {"in all": UP}),
+        ("more memory", ask("correct-vm-size", vm=VM, memory="32 GB"), {"in all": UP}),
         ("slower links", slow_down_links, {"in all": UP, "blackout": UP}),
     ),
     "Add disk...": (
@@ -90,7 +90,7 @@ FIGURES = {
         ("more copies", fill("count", 3), {"in all": UP, "to copy": UP, "wait": UP}),
     ),
     "Dynamic Memory...": (
-        ("more memory", ask("resize-vm", vm=VM, memory="32 GB"), {"assigned": UP, "free on HOST4": DOWN}),
+        ("more memory", ask("correct-vm-size", vm=VM, memory="32 GB"), {"assigned": UP, "free on HOST4": DOWN}),
         ("less demand", demand(0.2), {"demand": DOWN, "assigned": SAME}),
         ("Dynamic Memory", lambda user, _: user.turns_on("Enable Dynamic Memory"), {}),
         ("less at startup", enter("Startup", "16 GB"), {"peak assigned": DOWN, "left on HOST4": UP, "restart": SAME}),
