@@ -11,7 +11,6 @@ from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, NightFinding
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, maintaining
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -86,6 +85,4 @@ def _as_night_finding(warning: FindingWarning, gap: FactGap | None) -> NightFind
         return replace(finding, kind=FindingKind.ASSUMED, text=problem.message, advice=problem.remedy, gap=gap)
     if problem.code == "drive-failing":
         return replace(finding, text=f"{problem} {_PREFLIGHT_STOPS}", subject=WEAK_DRIVES)
-    if warning.findings[0].severity is HealthSeverity.INFO:
-        return replace(finding, rating=Rating.IN_PROGRESS)
     return finding

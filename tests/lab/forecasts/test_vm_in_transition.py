@@ -72,7 +72,8 @@ def test_only_the_migration_of_that_vm_warns(tmp_path: Path) -> None:
 def test_plan_warns_of_the_vm(state: str, tmp_path: Path) -> None:
     findings = lab_with_web_in(state, tmp_path).plan_maintenance().findings
 
-    assert any(f"WEB may be stuck in the state {state}" in str(finding) for finding in findings)
+    on_web = [finding for finding in findings if f"WEB may be stuck in the state {state}" in str(finding)]
+    assert [finding.rating for finding in on_web] == ["warning"]
 
 
 def test_only_a_poll_that_has_an_answer_clears_it(tmp_path: Path) -> None:
