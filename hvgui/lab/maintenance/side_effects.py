@@ -125,7 +125,7 @@ class SideEffectWatch:
 
 def _down_together(watch: NightWatch) -> list[frozenset[VmId]]:
     """Return the largest sets of VMs that were down at the same time."""
-    changes = []
+    changes: list[tuple[float, bool, VmId]] = []
     for vm, downtimes in watch.downtimes.items():
         for downtime in downtimes:
             changes.append((downtime.start_ns, False, vm))
