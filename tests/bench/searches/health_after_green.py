@@ -19,6 +19,7 @@ from random import Random
 from typing import NamedTuple
 
 from hvgui import Lab
+from hvgui.cluster.results.brief import RedundancyNote
 from hvgui.lab.health.check import evidence_of, findings_of
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.catalogue import REQUEST_TYPES
@@ -112,6 +113,8 @@ def _worse_findings(before: Lab, after: Lab) -> Iterator[HealthFinding]:
 
 def _is_green_and_silent(forecast: Forecast) -> bool:
     if forecast.result != "succeeded" or forecast.problems or forecast.consequences.warning:
+        return False
+    if any(isinstance(caveat, RedundancyNote) for caveat in forecast.harm.caveats):
         return False
     ratings = [forecast.harm.rating]
     if forecast.brief is not None:
