@@ -19,6 +19,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable
+from typing import Self
 
 import msgspec
 from msgspec.structs import replace
@@ -33,6 +34,8 @@ PROMISE = "promise"
 """The code of a good headline that a known fault or an unknown takes back, such as `Clients won't notice`."""
 OWN_WORDS = "the job"
 """The subject of the sentence in which a forecast tells what its job does, and how long that takes."""
+NO_SUBJECT = ""
+"""The subject of a line that is only known by its words, such as a step's message. No warning of the judge has it."""
 PENDING = "pending"
 """The code of a sentence that only stands in for an answer which is still being calculated."""
 _SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9]|[\w-]+: )")
@@ -47,12 +50,22 @@ class Remark(msgspec.Struct, frozen=True, gc=False):
 
     rating: Rating
     text: str
-    code: str = ""
+    code: str
     """The kind of thing that the remark reports. Every warning has one, by which its remedy is looked up."""
-    subject: str = ""
-    """The name of the object that it's about. Empty: the job as a whole."""
+    subject: str
+    """The name of the object that it's about, or else `THE_CLUSTER`, `OWN_WORDS` or `NO_SUBJECT`."""
     margin: MarginKey | None = None
     """The resource and the object that it warns of, if the row Afterward can speak of the same."""
+
+    @classmethod
+    def note(cls, text: str, code: str = "") -> Self:
+        """Return plain information, which colors nothing."""
+        return cls(NEUTRAL, text, code, NO_SUBJECT)
+
+    @classmethod
+    def good_news(cls, text: str, code: str = "") -> Self:
+        """Return a line with a check mark."""
+        return cls(Rating.GOOD, text, code, NO_SUBJECT)
 
     @property
     def key(self) -> tuple[str, str]:
@@ -146,7 +159,7 @@ class Brief(msgspec.Struct, frozen=True):
 
     def says(self, remark: Remark) -> bool:
         """Return whether the sentence, the quiet line or a remark says the same as this one."""
-        return any(map(remark.repeats, (self.lead, Remark(NEUTRAL, self.outcome), *self.remarks)))
+        return any(map(remark.repeats, (self.lead, Remark.note(self.outcome), *self.remarks)))
 
     def without(self, is_unwanted: Callable[[Remark], bool]) -> Brief:
         """Return the answer without some of its remarks."""
@@ -283,7 +296,7 @@ def led_by(brief: Brief, reason: Remark) -> Brief:
     A `PROMISE` is dropped instead, unless the remark only assesses the cluster.
     """
     remarks = list(brief.without(reason.repeats).remarks)
-    outcome = "" if reason.repeats(Remark(NEUTRAL, brief.outcome)) else brief.outcome
+    outcome = "" if reason.repeats(Remark.note(brief.outcome)) else brief.outcome
     is_promise = brief.code == PROMISE and brief.rating is Rating.GOOD
     if reason.repeats(brief.lead) or (is_promise and reason.code not in ("", *ASPECT_CODES)):
         pass

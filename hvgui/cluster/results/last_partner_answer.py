@@ -27,7 +27,7 @@ def led_by_last_partner(brief: Brief, remarks: Iterable[Remark]) -> Brief:
         former.append(replace(brief.lead, rating=NEUTRAL if brief.rating is Rating.GOOD else brief.rating))
     # The quiet line is needed for the names of the other partners.
     if brief.outcome:
-        former.append(Remark(NEUTRAL, brief.outcome))
+        former.append(Remark.note(brief.outcome))
     # The answer may have the warning of each request's own check, which those for the whole job replace.
     others = (remark for remark in (*former, *brief.remarks) if remark.code != LAST_PARTNER)
     remarks_below = sorted((*further, *others), key=lambda remark: -remark.rating.rank)

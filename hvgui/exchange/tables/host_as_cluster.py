@@ -15,7 +15,8 @@ from hvgui.cluster.records.snapshots import merged_bytes
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, Profile
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.afterward import THE_CLUSTER
+from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.knowledge.facts import fact_name, gap_of
@@ -167,24 +168,31 @@ def _warnings(vms: Sequence[VirtualMachine], record: ClusterRecord, unread: Sequ
     pairs = zip(vms, record.vms, strict=True)
     stopped = [vm.name for vm, copy in pairs if vm.state.holds_memory and not copy.is_running]
     if stopped:
-        yield Remark(Rating.WARNING, f"No node can host {list_names(stopped)}, which will be off.", "no-node")
+        yield Remark(
+            Rating.WARNING,
+            f"No node can host {list_names(stopped)}, which will be off.",
+            "no-node",
+            list_names(stopped),
+        )
     too_large = [vm.name for vm in record.vms if vm.memory_bytes > room_bytes and vm.name not in stopped]
     if too_large:
         yield Remark(
             Rating.WARNING,
             f"{list_names(too_large)} can't start, because a node has only {room} for VMs.",
             "node-too-small",
+            list_names(too_large),
         )
     needed_bytes = sum(vm.memory_bytes for vm in record.vms if vm.can_run and vm.memory_bytes <= room_bytes)
     if needed_bytes > room_bytes:
         text = f"If the VMs all run, they need {format_bytes(needed_bytes)}. After a failure, one node has {room}."
-        yield Remark(Rating.WARNING, text, "no-reserve")
+        yield Remark(Rating.WARNING, text, "no-reserve", THE_CLUSTER)
     for gap in unread:
         names = list_names([record.vms[vm].name for vm in gap.vms]) or "the host"
         yield Remark(
             Rating.UNKNOWN,
             f"The lab has to guess what wasn't read: {fact_name(gap.topic)} of {names}.",
             "not-read",
+            NO_SUBJECT,
         )
 
 
@@ -203,4 +211,4 @@ def _assumptions(host: Cluster, node: Node, record: ClusterRecord) -> Iterator[R
         "Checkpoints are merged. Saved states, DVD images, devices, virtual TPMs, replication and faults are left out. "
         "On a real cluster, some of them keep a VM from moving.",
     )
-    return (Remark(Rating.IN_PROGRESS, sentence) for sentence in sentences)
+    return (Remark.note(sentence) for sentence in sentences)

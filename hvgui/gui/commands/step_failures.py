@@ -102,7 +102,7 @@ def _offer_to_finish(unfinished: UnfinishedVm, bridge: Bridge) -> StepOffer | No
     caution = None
     if unfinished.advice:
         doubt = tr("{vm} may still be incomplete afterward.", vm=name)
-        caution = Remark(Rating.WARNING, f"{doubt} {unfinished.advice}", "unfinished-step")
+        caution = Remark(Rating.WARNING, f"{doubt} {unfinished.advice}", "unfinished-step", name)
     return StepOffer(tr("Finish"), name, tr("Gives it what is missing."), unfinished.requests, caution)
 
 

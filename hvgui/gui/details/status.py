@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.clients import counts_clients
@@ -129,7 +129,7 @@ NOTHING_TO_SAY = calm("")
 
 def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...]:
     """Return a remark for each text that isn't empty."""
-    return tuple(Remark(rating, text, "state") for text in texts if text)
+    return tuple(Remark(rating, text, "state", NO_SUBJECT) for text in texts if text)
 
 
 def skip_action() -> StatusAction:

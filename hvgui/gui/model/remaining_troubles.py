@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Remark, varied
 from hvgui.cluster.results.harm_answer import remark_on_job
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import tr
@@ -32,5 +31,5 @@ def remaining_troubles(
     remarks = tuple(remark_on_job(statement, f"{statement.title}.") for statement in worst)
     if more := len(troubles) - len(worst):
         rest = tr("The overview lists {count} more like these.", count=f"{more:,}")
-        return (*remarks, Remark(Rating.IN_PROGRESS, rest))
+        return (*remarks, Remark.note(rest))
     return remarks

@@ -8,7 +8,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, extended
+from hvgui.cluster.results.brief import NO_SUBJECT, PROMISE, Brief, Figure, Remark, extended
 from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.harm_answer import (
     CLIENTS_NOTICE,
@@ -54,7 +54,7 @@ def with_moves(brief: Brief, moves: Sequence[VmMove], job: Job[Any]) -> Brief:
     brief = replace(brief, figures=(*brief.figures, *figures))
     if headlines and brief.rating is not Rating.BAD:
         brief = under_headline(brief, headlines.pop(0))
-    others = [Remark(Rating.WARNING, headline.summary, CLIENTS_NOTICE) for headline in headlines]
+    others = [Remark(Rating.WARNING, headline.summary, CLIENTS_NOTICE, headline.subject) for headline in headlines]
     return extended(brief, (*_failures(moves), *others))
 
 
@@ -77,7 +77,10 @@ def _notice_figure(count: int, knows_clients: bool) -> Figure:
 
 def _failures(moves: Sequence[VmMove]) -> list[Remark]:
     failed = [move.task for move in moves if move.task is not None and move.task.state is TaskState.FAILED]
-    return [Remark(Rating.BAD, f"{task.message.removesuffix('.')}.", "failed") for task in failed[:_MAX_FAILURES]]
+    return [
+        Remark(Rating.BAD, f"{task.message.removesuffix('.')}.", "failed", NO_SUBJECT)
+        for task in failed[:_MAX_FAILURES]
+    ]
 
 
 def _past_harm(moves: Sequence[VmMove]) -> Iterator[VmHarm]:

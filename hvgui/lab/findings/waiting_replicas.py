@@ -82,10 +82,10 @@ def replica_remarks(cluster: Cluster) -> tuple[Remark, ...]:
     who = f"The replica {waiting.replicas[0].name}" if count == 1 else f"All {count:,} replicas"
     if gaps := doubts(cluster, Question.FAILOVER):
         text = f"It isn't known whether the replicas could start, because {gap_clause(cluster, gaps[0])}."
-        return (Remark(Rating.IN_PROGRESS, text),)
+        return (Remark.note(text),)
     if waiting.without_room:
         return (
             Remark(Rating.WARNING, f"{waiting.who_cannot_start}. {waiting.shortage}", "replicas-dont-fit", THE_CLUSTER),
         )
     memory = f"{format_bytes(waiting.needed_bytes)} of the {format_bytes(waiting.free_bytes)} that are free"
-    return (Remark(Rating.GOOD, f"{who} could start while no node fails, with {memory}."),)
+    return (Remark.good_news(f"{who} could start while no node fails, with {memory}."),)

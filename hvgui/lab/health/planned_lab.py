@@ -10,6 +10,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, CautionDetail, Detail, Remark, brief_of, remark_on, rests_on
 from hvgui.cluster.results.capacity import VmRoom
@@ -71,7 +72,7 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
     lacks_reserve = assessment.n_minus_1 == "no"
     remarks = [*_health_remarks(cluster, lacks_reserve=lacks_reserve), *_san_remarks(plan, cluster)]
     if warning := growth_warning(plan, cluster):
-        remarks.append(Remark(Rating.WARNING, warning, "plan-warning"))
+        remarks.append(Remark(Rating.WARNING, warning, "plan-warning", THE_CLUSTER))
     verdict = _verdict_remark(cluster, failures, assessment, on_progress)
     details = (_validation_detail(validation), rests_on(assessment))
     return LabPreview(
@@ -92,16 +93,16 @@ def _preview_node(cluster: Cluster, node: Node) -> PreviewNode:
 
 def _verdict_remark(cluster: Cluster, failures: list[str], assessment: Assessment, on_progress: Progress) -> Remark:
     if failures:
-        return Remark(Rating.BAD, failures[0], "validation-failed")
+        return Remark(Rating.BAD, failures[0], "validation-failed", THE_CLUSTER)
     (statement,) = assessment.about(Aspect.N_MINUS_1)
     if statement.rating is not Rating.GOOD:
         return remark_on(statement, statement.sentence)
     if not cluster.vms:
-        return Remark(Rating.GOOD, "Any one node can fail. The lab has no VMs yet.")
+        return Remark.good_news("Any one node can fail. The lab has no VMs yet.")
     room = None
     if len(cluster.nodes) <= _MAX_COUNTED_NODES and len(cluster.vms) <= _MAX_COUNTED_VMS:
         room = capacity_report(cluster, pause=partial(on_progress, 0.5)).room
-    return Remark(Rating.GOOD, _room_sentence(room))
+    return Remark.good_news(_room_sentence(room))
 
 
 def _room_sentence(room: VmRoom | None) -> str:
@@ -133,6 +134,7 @@ def _san_remarks(plan: LabPlan, cluster: Cluster) -> Iterator[Remark]:
             f"The VMs need {wanted_iops:,.0f} IOPS, but the storage delivers {offered_iops:,.0f}, so their disks "
             "will be slow. Enter more IOPS under Storage and witness.",
             "slow-storage",
+            THE_CLUSTER,
         )
 
 

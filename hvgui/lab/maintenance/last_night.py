@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_nights import NOT_COLLECTED, NightStep, PastNight, PastStep
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, sentences_of
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, format_minutes
 from hvgui.cluster.results.night_comparison import ComparedNode, NightComparison
@@ -52,7 +53,7 @@ def without_night(cluster: Cluster) -> NightComparison | None:
         return None
     why = cluster.readings.about_nights or (NOT_COLLECTED if cluster.collected else _NO_CLUSTER)
     first, *others = sentences_of(why)
-    return NightComparison(Brief(first, Rating.UNKNOWN, tuple(Remark(Rating.IN_PROGRESS, text) for text in others)))
+    return NightComparison(Brief(first, Rating.UNKNOWN, tuple(Remark.note(text) for text in others)))
 
 
 def compare_from_state(data: bytes, on_progress: Callable[[float], None]) -> NightComparison:
@@ -96,9 +97,9 @@ def _remarks(cluster: Cluster, night: PastNight, nodes: Sequence[ComparedNode], 
     notes = [*_waiting_remarks(night), *night.notes, *sentences_of(cluster.readings.about_nights)]
     results = [*_difference_remarks(night, nodes), *_calibration_remarks(cluster, night)]
     if refusal:
-        yield Remark(Rating.WARNING, refusal, "refused")
+        yield Remark(Rating.WARNING, refusal, "refused", THE_CLUSTER)
     texts = (*notes, *results) if refusal or not night.is_complete else (*results, *notes)
-    yield from (Remark(Rating.IN_PROGRESS, text) for text in texts if text)
+    yield from (Remark.note(text) for text in texts if text)
 
 
 def _as_known_before(world: World, night: PastNight) -> World:

@@ -11,7 +11,7 @@ from math import inf
 
 from hvgui.cluster.results.afterward import AfterwardAnswer, ObservedAnswer, warnings_among
 from hvgui.cluster.results.afterward_answer import untold_warnings
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.harm_answer import HARM
 from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceChoices, NightFinding
@@ -69,16 +69,16 @@ class SideEffectWatch:
 
     def findings(self, watch: NightWatch, others: Sequence[NightFinding]) -> Iterator[NightFinding]:
         """Yield what the `others` of the night's findings don't tell."""
-        told = [Remark(other.rating, other.text, other.subject) for other in others]
+        told = [Remark(other.rating, other.text, other.subject, NO_SUBJECT) for other in others]
         for caveat in self._warnings_of_checks(watch):
             if caveat.code == LAST_PARTNER:
                 yield NightFinding(FindingKind.LAST_PARTNER, Rating.WARNING, caveat.text, subject=caveat.subject)
             elif not any(caveat.code == remark.code or caveat.repeats(remark) for remark in told):
                 yield NightFinding(FindingKind.NOTE, Rating.WARNING, caveat.text, subject=caveat.code)
             told.append(caveat)
-        told += (Remark(Rating.WARNING, "", aspect.code) for aspect, _ in watch.troubles)
+        told += (Remark(Rating.WARNING, "", aspect.code, NO_SUBJECT) for aspect, _ in watch.troubles)
         if watch.interrupted():
-            told.append(Remark(Rating.WARNING, "", HARM))
+            told.append(Remark(Rating.WARNING, "", HARM, NO_SUBJECT))
         for warning in untold_warnings([warning for _, warning in self._warnings.values()], told):
             batch, _ = self._warnings[warning.code]
             yield self._as_finding(batch, warning)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, brief_of, sentences_of
 from hvgui.cluster.results.harm import Harm, HarmKind
@@ -24,7 +25,7 @@ from hvgui.cluster.results.harm_answer import (
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import duration_text
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
+from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, gap_subject
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage.storage_access import Access
 from hvgui.cluster.values.assumed_marker import with_boot_mark
@@ -34,7 +35,7 @@ from hvgui.lab.failures.trial import FailureTrial
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.checks.storage.lost_folders import FOLDER_LOST
 from hvgui.requests.checks.storage.storage_checks import storage_pause_seconds, worst_access
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.down_vms import down_vm_reasons
 
@@ -132,7 +133,7 @@ def _remarks_of_forecast(told: Brief, forecast: Forecast, harm: Harm) -> Iterato
         covered += (Aspect.QUORUM, Aspect.N_MINUS_1, Aspect.SITES)
     yield from reasons_of_job(told, forecast.consequences, covered, "Afterward")
     if told.rating.is_trouble and not told.outcome and harm.rating is not Rating.BAD:
-        yield Remark(told.rating, told.sentence, "failure")  # It says what load the other nodes get.
+        yield Remark(told.rating, told.sentence, "failure", THE_CLUSTER)  # It says what load the other nodes get.
 
 
 def _remarks_on_down_vms(trial: FailureTrial, harm: Harm) -> Iterator[Remark]:
@@ -144,6 +145,7 @@ def _remarks_on_down_vms(trial: FailureTrial, harm: Harm) -> Iterator[Remark]:
                 reason.code.verdict.rating,
                 f"{reason_clause(trial.before, replace(reason, vms=vms))}.",
                 reason.code.value,
+                vm_names(trial.before, vms),
             )
 
 
@@ -184,23 +186,28 @@ def remarks_beyond_harm(
             Rating.WARNING,
             f"{names} will pause at first. Without storage, a VM is turned off after {limit}.",
             "vms-pause",
+            names,
         )
     if not all(outage.has_all_vms for outage in outages):
         yield Remark(
             Rating.WARNING,
             "Some VMs will run without their disks for a while, which guests may notice.",
             "without-disks",
+            THE_CLUSTER,
         )
     losses = (loss for outage in outages for loss in outage.network_losses if not loss.is_lasting)
     if moved_count := sum(loss.came_back_on != loss.ran_on for loss in losses):
         moved = f"{moved_count:,} {plural(moved_count, 'VM', 'VMs')}"
-        yield Remark(Rating.IN_PROGRESS, f"The cluster will move {moved} to nodes that have the network.")
+        yield Remark.note(f"The cluster will move {moved} to nodes that have the network.")
     for problem in warnings:
         if problem.code in _WARNINGS_BEYOND_TRIAL:
             yield Remark(Rating.WARNING, problem.message, problem.code, problem.subject)
     if gaps := doubts(trial.before, Question.FAILOVER, Question.QUORUM, Question.STORAGE):
         yield Remark(
-            Rating.UNKNOWN, f"This forecast isn't certain, because {gap_clause(trial.before, gaps[0])}.", "not-certain"
+            Rating.UNKNOWN,
+            f"This forecast isn't certain, because {gap_clause(trial.before, gaps[0])}.",
+            "not-certain",
+            gap_subject(trial.before, gaps[0]),
         )
 
 

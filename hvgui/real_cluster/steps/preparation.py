@@ -80,7 +80,7 @@ class Preparation:
         if started := {request.vm for request in added if isinstance(request, StartVm)}:
             verb = "first starts" if restarted_vms([part.request for part in proposal.every_step]) else "also starts"
             text = f"hvgui {verb} {_names(_list_vms(started, cluster))}, which earlier steps have left off."
-            yield Remark(Rating.IN_PROGRESS, text)
+            yield Remark.note(text)
         parts = [part for part in proposal.every_step if _needs_settings(part.request)]
         vms = [kind_for(part.request).vm_of(part.request, cluster) for part in parts]
         stale = {vm.id for vm in vms if vm is not None and (vm.id in self._unread_vms or _was_missed(vm, cluster))}
@@ -91,14 +91,18 @@ class Preparation:
                     Rating.WARNING,
                     f"{text} What has changed since may be lost without a row in the table.",
                     "not-read-again",
+                    _names(_list_vms(stale, cluster)),
                 )
             else:
-                yield Remark(Rating.IN_PROGRESS, text)
+                yield Remark.note(text)
         changed = {vm.id for part, vm in zip(parts, vms, strict=True) if vm and self._has_changed(part, vm, cluster)}
         if changed:
             text = f"These settings of {_names(_list_vms(changed, cluster))} were changed meanwhile."
             yield Remark(
-                Rating.WARNING, f"{text} Check in the table whether this takes that back.", "changed-meanwhile"
+                Rating.WARNING,
+                f"{text} Check in the table whether this takes that back.",
+                "changed-meanwhile",
+                _names(_list_vms(changed, cluster)),
             )
 
     def _has_changed(self, step: StepProposal, vm: VirtualMachine, cluster: Cluster) -> bool:
@@ -120,7 +124,7 @@ def describe_states_afterward(proposal: StepProposal, selection: SelectedVms, cl
     clauses = (
         f"{list_names(names, MAX_STEPS_AT_ONCE)} will be {label(state)}" for state, names in names_by_state.items()
     )
-    yield Remark(Rating.IN_PROGRESS, f"When this is done, {', and '.join(clauses)}.")
+    yield Remark.note(f"When this is done, {', and '.join(clauses)}.")
     for vm_id in selection.left_off:
         if StartVm(vm_id) not in requests and (why_not := why_not_start(cluster.vms[vm_id], cluster)):
             yield Remark(

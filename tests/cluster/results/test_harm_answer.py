@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Assessment, Statement
-from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of
+from hvgui.cluster.results.brief import NO_SUBJECT, Brief, Figure, Remark, brief_of
 from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.harm_answer import DATA_LOSS, rated, remarks_on_job
 from hvgui.cluster.results.rating import Rating
@@ -32,7 +32,9 @@ def test_color_follows_the_vms_whatever_the_job_says(own, down_seconds):
 
 
 def test_worst_harm_is_the_headline_and_the_rest_follows():
-    warned = brief_of("It can be done", Rating.GOOD, [Remark(Rating.WARNING, "The volume is nearly full.")])
+    warned = brief_of(
+        "It can be done", Rating.GOOD, [Remark(Rating.WARNING, "The volume is nearly full.", "", NO_SUBJECT)]
+    )
     brief = rated(warned, _harm((HarmKind.BLACKOUT, 3.0), (HarmKind.PAUSE, None)))
     assert brief.sentence == "VM1 would pause after about 2 min"
     assert [remark.text for remark in brief.remarks] == ["The volume is nearly full.", "Clients of VM0 will notice."]
@@ -62,7 +64,10 @@ def test_pause_is_not_announced_for_later_than_it_comes(seconds, when):
 
 def test_known_harm_comes_before_an_unknown():
     brief = rated(Brief("The switches weren't read."), _harm((HarmKind.STOP, 30.0)))
-    assert (brief.rating, brief.remarks) == (Rating.WARNING, (Remark(Rating.UNKNOWN, "The switches weren't read."),))
+    assert (brief.rating, brief.remarks) == (
+        Rating.WARNING,
+        (Remark(Rating.UNKNOWN, "The switches weren't read.", "", NO_SUBJECT),),
+    )
 
 
 def test_forecast_that_ends_early_is_not_green():
@@ -83,7 +88,10 @@ def test_lost_redundancy_is_the_second_line_of_a_green_answer():
 
 
 def test_lost_data_leads_in_red():
-    remarks = [Remark(Rating.WARNING, "Clients notice."), Remark(Rating.WARNING, "Its changes are lost.", DATA_LOSS)]
+    remarks = [
+        Remark(Rating.WARNING, "Clients notice.", "", NO_SUBJECT),
+        Remark(Rating.WARNING, "Its changes are lost.", DATA_LOSS, NO_SUBJECT),
+    ]
     brief = rated(brief_of(READY.sentence, Rating.GOOD, remarks), Harm(loses_data=True))
     assert (brief.sentence, brief.rating) == ("Its changes are lost.", Rating.BAD)
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.units import NANOSECONDS
@@ -67,7 +67,7 @@ def test_restart_on_a_node_that_is_then_low_on_memory_has_its_own_remark(gigabyt
 
 
 def test_green_line_leaves_the_failure_and_an_amber_remark_to_its_details(office_facts, monkeypatch) -> None:
-    remark = Remark(Rating.WARNING, "NODE2 will be low on memory.")
+    remark = Remark(Rating.WARNING, "NODE2 will be low on memory.", "", NO_SUBJECT)
     calm = IdleStatus(office_facts, office_facts)
     forecast = FailureText(Rating.GOOD, "The VM restarts", "4 connections are lost.", (remark,), "It can fail over.")
     monkeypatch.setattr(calm.forecast, "of", lambda _ref: forecast)

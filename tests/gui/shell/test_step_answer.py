@@ -3,7 +3,7 @@
 import pytest
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import format_time_range
 from hvgui.engine.saving.saved_world import snapshot
@@ -51,8 +51,8 @@ def test_verdict_afterward_is_that_after_the_last_step(count, rating, tmp_path):
 
 def test_color_is_never_better_than_that_of_the_job():
     proposal = propose(make_host(), RenameVm(0, "New"))
-    assert _describe(proposal, Remark(Rating.BAD, "It will page.")).rating is Rating.BAD
-    assert _describe(proposal, Remark(Rating.UNKNOWN, "It wasn't read.")).rating is Rating.WARNING
+    assert _describe(proposal, Remark(Rating.BAD, "It will page.", "", NO_SUBJECT)).rating is Rating.BAD
+    assert _describe(proposal, Remark(Rating.UNKNOWN, "It wasn't read.", "", NO_SUBJECT)).rating is Rating.WARNING
 
 
 @pytest.mark.parametrize("count", [1, 2])

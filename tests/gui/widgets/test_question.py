@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QApplication, QToolTip, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Brief, Detail, Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, Brief, Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import ClusterView
@@ -162,7 +162,7 @@ def test_picture_keeps_its_place_while_the_next_answer_is_calculated(qtbot: QtBo
     place = settle()
     answer.show_brief(Brief("Fine", Rating.GOOD, details=details))
     assert settle() == place
-    answer.show_brief(Brief("Risky", Rating.WARNING, (Remark(Rating.WARNING, "Mind this."),), details))
+    answer.show_brief(Brief("Risky", Rating.WARNING, (Remark(Rating.WARNING, "Mind this.", "", NO_SUBJECT),), details))
     place = settle()
     answer.show_waiting("Calculating...")
     assert (settle(), answer.brief.rating) == (place, Rating.UNKNOWN)

@@ -170,7 +170,7 @@ def _in_words(cluster: Cluster, question: CapacityQuestion) -> Brief:
     if cluster.is_standalone:
         lines = (growth,)
     sentence = tr("How many more VMs {kind} fit, and does the cluster last {time}?", kind=kind, time=time)
-    return Brief(sentence, Rating.IN_PROGRESS, tuple(Remark(Rating.IN_PROGRESS, line) for line in lines))
+    return Brief(sentence, Rating.IN_PROGRESS, tuple(Remark.note(line) for line in lines))
 
 
 def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionWish], object]) -> AnswerPage:

@@ -6,7 +6,19 @@ import math
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.brief import PENDING, WHY, Brief, Detail, Figure, Remark, extended, remark_on, sentences_of
+from hvgui.cluster.results.afterward import THE_CLUSTER
+from hvgui.cluster.results.brief import (
+    OWN_WORDS,
+    PENDING,
+    WHY,
+    Brief,
+    Detail,
+    Figure,
+    Remark,
+    extended,
+    remark_on,
+    sentences_of,
+)
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import HARM, led_by_harm, under_headline
 from hvgui.cluster.results.incident import VmRecovery
@@ -40,9 +52,9 @@ def forecast_answer(job: FailureJob, caveat: str) -> Brief:
         brief = replace(brief, outcome=draft.meaning)
     if draft.mode is HEARTBEATS:
         # The trial ends as soon as the cluster is calm, but the next heartbeats may be the ones that are lost.
-        brief = extended(brief, [Remark(Rating.WARNING, draft.meaning, "failure")])
+        brief = extended(brief, [Remark(Rating.WARNING, draft.meaning, "failure", OWN_WORDS)])
     if caveat:
-        brief = replace(brief, remarks=(*brief.remarks, Remark(Rating.IN_PROGRESS, caveat)))
+        brief = replace(brief, remarks=(*brief.remarks, Remark.note(caveat)))
     return brief
 
 
@@ -114,13 +126,13 @@ def _outage_brief(job: FailureJob, harm: Harm) -> Brief:
 def _warnings(job: FailureJob) -> list[Remark]:
     """Return what keeps a failure amber although no VM is known to be interrupted."""
     if job.account is not None and not job.account.has_all_vms:
-        return [Remark(Rating.WARNING, tr("Some VMs may have been interrupted"), "may-be-interrupted")]
+        return [Remark(Rating.WARNING, tr("Some VMs may have been interrupted"), "may-be-interrupted", THE_CLUSTER)]
     trial = job.trial
     had_warning = trial is not None and not trial.harm.vms and trial.brief.rating is Rating.WARNING
     if job.draft.is_lasting and job.repairs():
-        return [Remark(Rating.WARNING, tr("VMs can be interrupted at any time"), "may-be-interrupted")]
+        return [Remark(Rating.WARNING, tr("VMs can be interrupted at any time"), "may-be-interrupted", THE_CLUSTER)]
     if trial is not None and had_warning and job.repairs():
-        return [Remark(Rating.WARNING, trial.brief.sentence, "failure")]
+        return [Remark(Rating.WARNING, trial.brief.sentence, "failure", THE_CLUSTER)]
     return []
 
 

@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, brief_of
+from hvgui.cluster.results.brief import NO_SUBJECT, Brief, Detail, Figure, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.results.tones import Ink
@@ -130,7 +130,7 @@ class StorageComparison(AnswerPage):
         self._show_live_bars(downtimes[:2])
         self._show_quick_sentence()
         if refusals := dict.fromkeys(answer.message for answer in self.forecasts if answer.duration_seconds is None):
-            remarks = (Remark(Rating.WARNING, refusal, "refused") for refusal in refusals)
+            remarks = (Remark(Rating.WARNING, refusal, "refused", NO_SUBJECT) for refusal in refusals)
             self.answer.show_brief(brief_of(tr("Not all four ways are possible."), Rating.WARNING, remarks))
             return
         is_counted = counts_clients(self._bridge.cluster, (self._vm,))

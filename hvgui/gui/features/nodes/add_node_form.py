@@ -13,7 +13,6 @@ from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.results.brief import Detail, Remark
-from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.results.validation import ValidationFinding, ValidationReport, Verdict
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
@@ -351,7 +350,7 @@ class AddNodeForm(JobForm):
         """Return the notes on the validation, and the lines behind its link. The trial warns of the same causes."""
         if self.report is None:
             waiting = self._not_validated or tr("Validating the cluster with this server...")
-            return ((Remark(NEUTRAL, waiting),) if self._server.adds else ()), ()
+            return ((Remark.note(waiting),) if self._server.adds else ()), ()
         failed = _first_findings(self.report, Verdict.FAILED)
         warned = _first_findings(self.report, Verdict.WARNING)
         newly_failed = _first_findings(self.report, Verdict.FAILED, self._old_failures)
@@ -368,7 +367,7 @@ class AddNodeForm(JobForm):
             notes.append(tr("Validation is incomplete, because parts of the cluster weren't read."))
         elif self.report.counts[Verdict.NOT_CHECKED]:
             passed = tr("With this server, the cluster passes the tests that could be checked.")
-        remarks = tuple(Remark(NEUTRAL, note) for note in notes or (passed,))
+        remarks = tuple(Remark.note(note) for note in notes or (passed,))
         return remarks, (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
 
 

@@ -8,7 +8,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.results.brief import PENDING, WHY, Brief, Detail, Figure, Remark, brief_of
+from hvgui.cluster.results.brief import NO_SUBJECT, PENDING, WHY, Brief, Detail, Figure, Remark, brief_of
 from hvgui.cluster.results.harm import NOT_FORECAST
 from hvgui.cluster.results.harm_answer import remark_with, with_quiet_line
 from hvgui.cluster.results.rating import NEUTRAL, Rating
@@ -86,10 +86,10 @@ def with_explanations(answer: Brief, lines: Iterable[str]) -> Brief:
 def unfinished_answer(job: Job[Any], later_tasks: Sequence[Task] = ()) -> Brief:
     """Return why a job has ended without success."""
     unfinished = [part for part in job.parts if part.phase is not JobPhase.DONE]
-    remarks = [Remark(part.phase.rating, end_text(part), "unfinished") for part in unfinished]
+    remarks = [Remark(part.phase.rating, end_text(part), "unfinished", NO_SUBJECT) for part in unfinished]
     unfinished_tasks = [task for task in later_tasks if task.state is not TaskState.SUCCEEDED]
     remarks += [
-        Remark(phase_of_task(task).rating, f"{task.message.removesuffix('.')}.", "unfinished")
+        Remark(phase_of_task(task).rating, f"{task.message.removesuffix('.')}.", "unfinished", NO_SUBJECT)
         for task in unfinished_tasks
     ]
     if len(job.parts) == 1 and remarks:

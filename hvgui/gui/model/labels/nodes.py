@@ -10,7 +10,6 @@ from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.settings import NodeOutcome, PlanStep
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -111,7 +110,7 @@ def half_done_nodes(cluster: Cluster) -> Iterator[Remark]:
     """Return a note on each node that a canceled maintenance has left half done."""
     for turn in cluster.maintenance.turns:
         if turn.outcome is NodeOutcome.CANCELLED and turn.steps:
-            yield Remark(NEUTRAL, tr(_CANCELED_IN[turn.steps[-1].step], node=node_name(cluster, turn.node)))
+            yield Remark.note(tr(_CANCELED_IN[turn.steps[-1].step], node=node_name(cluster, turn.node)))
 
 
 def what_was_interrupted(

@@ -44,7 +44,7 @@ def step_brief(step: ExecutedStep) -> Brief:
     if step.explanation is None:
         return Brief(step_text(step), rating)
     first, *others = step.failure_paragraphs
-    remarks = tuple(Remark(NEUTRAL, paragraph) for paragraph in (*others, step.vm_left) if paragraph)
+    remarks = tuple(Remark.note(paragraph) for paragraph in (*others, step.vm_left) if paragraph)
     return Brief(f"{state}: {step.sent.title}.", rating, remarks, outcome=first)
 
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
@@ -116,9 +117,9 @@ def ask_before_leaving(
         window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note, on_accept=leave
     )
     templates = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
-    remarks = tuple(Remark(Rating.IN_PROGRESS, step.sent.title) for step in steps)
+    remarks = tuple(Remark.note(step.sent.title) for step in steps)
     if unsent := describe_unsent_steps(steps, bridge.cluster):
-        remarks += (Remark(Rating.WARNING, unsent, "not-sent"),)
+        remarks += (Remark(Rating.WARNING, unsent, "not-sent", THE_CLUSTER),)
     question.answer.show_brief(Brief(counted(len(steps), *templates, cluster=bridge.name), Rating.WARNING, remarks))
     question.buttons.cancel.setText(tr("Stay"))
     question.prefer_cancel()

@@ -8,9 +8,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.afterward_answer import with_row
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import (
+    NO_SUBJECT,
     OWN_WORDS,
     Brief,
     CautionDetail,
@@ -21,7 +23,7 @@ from hvgui.cluster.results.brief import (
     rests_on,
     sentences_of,
 )
-from hvgui.cluster.results.harm_answer import DATA_LOSS
+from hvgui.cluster.results.harm_answer import DATA_LOSS, few_names
 from hvgui.cluster.results.last_partner_answer import LAST_PARTNER, led_by_last_partner
 from hvgui.cluster.results.rating import NEUTRAL, Rating, worst_rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS
@@ -69,7 +71,9 @@ def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Rem
 
 def _with_last_partners(brief: Brief, proposal: StepProposal) -> Brief:
     """Return the answer led by the last partners that the poll shows. The rehearsals know less of who is up."""
-    warnings = [Remark(Rating.WARNING, warning_of(last).message, LAST_PARTNER) for last in proposal.last_partners]
+    warnings = [
+        Remark(Rating.WARNING, warning_of(last).message, LAST_PARTNER, NO_SUBJECT) for last in proposal.last_partners
+    ]
     return led_by_last_partner(brief, warnings)
 
 
@@ -90,7 +94,7 @@ def _list_remarks(proposal: StepProposal, predicted: Brief) -> Iterator[Remark]:
     yield from proposal.earlier_failures
     yield from proposal.news
     if proposal.left_out:
-        yield Remark(Rating.WARNING, proposal.left_out, "other-migrations")
+        yield Remark(Rating.WARNING, proposal.left_out, "other-migrations", THE_CLUSTER)
     is_wait_measured = any(remark.code == MEASURED_WAIT for remark in proposal.news)
     for remark in predicted.remarks:
         if not (is_wait_measured and remark.code == SLOW_DISKS):
@@ -103,7 +107,7 @@ def _list_remarks_of_step(part: StepProposal) -> Iterator[Remark]:
     """A runbook's step has the warnings of its check only as texts. They get their codes back, to be said once."""
     caveats = {caveat.text: caveat for caveat in caveats_of(() if part.forecast is None else part.forecast.problems)}
     for text in part.step.remarks:
-        remark = caveats.get(text, Remark(Rating.WARNING, text, "step-caution"))
+        remark = caveats.get(text, Remark(Rating.WARNING, text, "step-caution", NO_SUBJECT))
         if not (part.loss and remark.code in _REPLACED_CODES):
             yield replace(remark, rating=Rating.WARNING)
 
@@ -230,7 +234,7 @@ def _list_troubles(proposal: StepProposal) -> Iterator[Remark]:
             "{count} VMs lose their automatic checkpoints.",
             vm=names[0],
         )
-        yield Remark(Rating.WARNING, text, "step-caution")
+        yield Remark(Rating.WARNING, text, "step-caution", few_names(names))
     for part in proposal.every_step:
         brief = _describe_forecast(part)
         replaced_codes = _REPLACED_CODES if part.loss else ()

@@ -12,7 +12,7 @@ from hvgui.cluster.records.failover import isolation_seconds
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import Tally
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.quorum import QuorumStatus, assigned_votes, quorum_status
@@ -44,7 +44,7 @@ def foreseen_losses(cluster: Cluster, requests: Sequence[Request]) -> list[Remar
     if before.active and after.active:
         tally = _tally_after_dynamic_quorum(changed, after)
         if tally.spare == 0 and before.tally.spare > 0:
-            remarks.append(Remark(NEUTRAL, f"The cluster will keep running with {tally}."))
+            remarks.append(Remark.note(f"The cluster will keep running with {tally}."))
     return remarks
 
 
@@ -53,11 +53,11 @@ def lost_connection_notes(cluster: Cluster, requests: Sequence[Request]) -> list
     vms = [cluster.vms.get(request.vm) for request in requests if isinstance(request, _HARD_STOPS)]
     running = [vm for vm in vms if vm is not None and vm.is_running]
     if not counts_clients(cluster, (vm.id for vm in running)):
-        return [Remark(NEUTRAL, f"{plural(len(running), 'Its', 'Their')} clients will be disconnected.")]
+        return [Remark.note(f"{plural(len(running), 'Its', 'Their')} clients will be disconnected.")]
     count = sum(vm.clients.connections for vm in running)
     if not count:
         return []
-    return [Remark(NEUTRAL, f"{count:,} client {plural(count, 'connection', 'connections')} will be lost.")]
+    return [Remark.note(f"{count:,} client {plural(count, 'connection', 'connections')} will be lost.")]
 
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:

@@ -117,6 +117,7 @@ def failure_brief(
                     load_reason.code.verdict.rating,
                     f"Afterward, {reason_clause(before, load_reason)}.",
                     load_reason.code.value,
+                    THE_CLUSTER,
                 )
             )
     remarks += forecast_remarks(worsening.without(*covered_aspects))
@@ -127,7 +128,13 @@ def failure_brief(
         sentence = f"If the assumed values are right, {outcome}."
         rating = Rating.UNKNOWN
         remarks.insert(
-            0, Remark(Rating.UNKNOWN, f"That isn't known, because {reason_clause(before, unread)}.", "not-certain")
+            0,
+            Remark(
+                Rating.UNKNOWN,
+                f"That isn't known, because {reason_clause(before, unread)}.",
+                "not-certain",
+                THE_CLUSTER,
+            ),
         )
 
     offline_reasons = _offline_reasons(trial, stay_offline) if aftermath.has_quorum else ()
@@ -153,20 +160,24 @@ def host_failure_brief(host: Cluster, aftermath: Aftermath) -> Brief:
     if not aftermath.offline:
         return Brief("No VM is running.", Rating.GOOD)
     sentence = f"{vm_names(host, aftermath.offline)} will be offline until {host.name} is back."
-    return Brief(sentence, Rating.BAD, (Remark(restart.rating, restart.sentence, "restart"),))
+    return Brief(sentence, Rating.BAD, (Remark(restart.rating, restart.sentence, "restart", host.name),))
 
 
 def _restart_remarks(
     before: Cluster, aftermath: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId]
 ) -> Iterator[Remark]:
     if restarts.note:
-        yield Remark(Rating.IN_PROGRESS, restarts.note)
+        yield Remark.note(restarts.note)
     if aftermath.made_room and stay_offline:
         names = vm_names(before, aftermath.made_room)
-        yield Remark(Rating.BAD, f"{names} will be stopped to make room for VMs of higher priority.", "gives-way")
+        yield Remark(
+            Rating.BAD, f"{names} will be stopped to make room for VMs of higher priority.", "gives-way", names
+        )
     if displaced := [vm for vm in aftermath.targets if vm in restarts.displaced]:
         names = vm_names(before, displaced)
-        yield Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node.", "gives-way")
+        yield Remark(
+            Rating.WARNING, f"To make room, {names} will be saved and restored on another node.", "gives-way", names
+        )
 
 
 def _covered_aspects(after: Cluster, aftermath: Aftermath, stay_offline: Sequence[VmId]) -> list[Aspect]:
@@ -224,9 +235,11 @@ def _unclustered_remarks(trial: FailureTrial, offline: Sequence[VmId]) -> Iterat
         return
     names = vm_names(trial.before, vms)
     if len(vms) == 1:
-        yield Remark(Rating.WARNING, f"{names} isn't clustered, so no other node restarts it.", "not-clustered")
+        yield Remark(Rating.WARNING, f"{names} isn't clustered, so no other node restarts it.", "not-clustered", names)
     else:
-        yield Remark(Rating.WARNING, f"{names} aren't clustered, so no other node restarts them.", "not-clustered")
+        yield Remark(
+            Rating.WARNING, f"{names} aren't clustered, so no other node restarts them.", "not-clustered", names
+        )
 
 
 def _lacks_storage(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.afterward import THE_CLUSTER, MarginKey, StandingQuestion
 from hvgui.cluster.results.balance_plan import BalancePlan, LoadBasis, PlannedMove
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import Remark, joined
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
@@ -87,8 +87,8 @@ def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: Pro
 
 def caveats_of_plan(cluster: Cluster, plan: BalancePlan) -> Iterator[Remark]:
     """Yield what the planner doesn't know, and the failover that its plan ends."""
-    for unknown in plan.assessment.unread_facts:
-        yield Remark(Rating.UNKNOWN, unknown.forecast, NOT_READ)
+    unread = plan.assessment.unread_facts
+    yield from joined(Remark(Rating.UNKNOWN, unknown.forecast, NOT_READ, THE_CLUSTER) for unknown in unread)
     if plan.doubt:
         text = f"The effect of a node failure is unknown: {plan.doubt}."
         yield Remark(Rating.UNKNOWN, text, "failover-unknown", THE_CLUSTER)

@@ -11,9 +11,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.results.brief import OWN_WORDS, Brief, Detail, Remark, extended, rests_on
+from hvgui.cluster.results.brief import OWN_WORDS, Brief, Detail, Remark, extended, joined, rests_on
 from hvgui.cluster.results.harm import NOT_FORECAST, Harm
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, duration_text
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of, unmeasured_speed_text
 from hvgui.cluster.rules.vms.partners import controllers_on_one_node
@@ -29,8 +29,8 @@ from hvgui.lab.forecasts.nodes.aftermath import aftermath_of, why_these_nodes
 from hvgui.lab.forecasts.trial.job_trial import JobTrial
 from hvgui.lab.forecasts.trial.node_caveats import drain_uncertainties
 from hvgui.lab.messages.frames import Forecast
-from hvgui.requests.checks.nodes.drain_checks import stay_lines, still_there, why_it_stays
-from hvgui.requests.core.request import Request
+from hvgui.requests.checks.nodes.drain_checks import MAX_NAMED, stay_lines, still_there, why_it_stays
+from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
@@ -129,7 +129,7 @@ def _words_of(draft: Forecast, before: Cluster, text: str, notes: Sequence[str])
     if estimate := unmeasured_speed_text(before, draft.tasks):
         basis = Detail(basis.link, (estimate, *basis.lines))
     words = Brief(text, Rating.GOOD, code=NOT_FORECAST if draft.result == "unfinished" else "", subject=OWN_WORDS)
-    remarks = (Remark(NEUTRAL, note) for note in notes if note)
+    remarks = (Remark.note(note) for note in notes if note)
     return extended(words, remarks, (why_these_nodes(draft.consequences), basis))
 
 
@@ -168,14 +168,17 @@ def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[R
     """Return the warnings on the VMs that can't leave the node."""
     codes = ("saved-on-stop", "drain-failed")
     reports = [event for event in events if event.code in codes and event.node == request.node]
+    node = fork.cluster.nodes[request.node].name
     if not reports or isinstance(request, StopClusterService):
         messages = (f"{event.message.rstrip('.')}." for event in reports)
         texts = [_STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", message)) for message in messages]
+        subjects = [node if event.vm is None else vm_name(fork.cluster, event.vm) for event in reports]
     else:
-        texts = stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
-    # A line can be about several VMs, and is known by its place.
-    name = fork.cluster.nodes[request.node].name
-    return [Remark(Rating.WARNING, text, STAYS, f"{name} #{number}") for number, text in enumerate(texts, 1)]
+        vms = still_there(fork.cluster, request.node)
+        texts = stay_lines(fork.cluster, vms, fork.silent_nodes)
+        # A last line may count the VMs that aren't named.
+        subjects = [*(vm.name for vm in vms[:MAX_NAMED]), node]
+    return joined(Remark(Rating.WARNING, text, STAYS, name) for text, name in zip(texts, subjects, strict=False))
 
 
 def _code_of_first_stay(fork: World, drains: Sequence[Drain]) -> str:

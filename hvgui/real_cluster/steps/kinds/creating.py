@@ -12,7 +12,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import NodeId
@@ -102,7 +101,7 @@ class NewVmStep(KindOfNewVmStep[NewVm]):
 
     def outlook(self, request: NewVm, trial: StepTrial) -> Remark | None:
         node = trial.before.nodes[request.node].name
-        return Remark(Rating.GOOD, f"{request.name} will be created on {node}, and stays off.")
+        return Remark.good_news(f"{request.name} will be created on {node}, and stays off.")
 
     def change(self, request: NewVm, trial: StepTrial) -> str:
         cluster = trial.before

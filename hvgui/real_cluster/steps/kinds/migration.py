@@ -10,7 +10,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
 from hvgui.real_cluster.following.last_known_values import is_up
@@ -97,7 +96,7 @@ class CancelMigrationStep(KindOfVmStep[CancelMigration]):
     def outlook(self, request: CancelMigration, trial: StepTrial) -> Remark:
         source = self.goal(request, trial.before, trial.after).node
         stays = f"{self.known_vm(request, trial.before).name} stays on {source}"
-        return Remark(Rating.IN_PROGRESS, f"{stays}, unless it switches over before Windows gets this.")
+        return Remark.note(f"{stays}, unless it switches over before Windows gets this.")
 
     def result_in(self, seen: GoalInReading) -> StepEvidence:
         if seen.runs_on(seen.goal.target):

@@ -11,7 +11,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.volume_space import place_size
@@ -201,7 +200,7 @@ class CancelStorageMoveStep(KindOfVmStep[CancelStorageMigration]):
 
     def outlook(self, request: CancelStorageMigration, trial: StepTrial) -> Remark:
         stay = f"The files of {self.known_vm(request, trial.before).name} stay where they are"
-        return Remark(Rating.IN_PROGRESS, f"{stay}, unless Hyper-V switches over before it gets this.")
+        return Remark.note(f"{stay}, unless Hyper-V switches over before it gets this.")
 
     def is_in_progress(self, seen: GoalInReading) -> bool:
         job = _last_move(seen)
@@ -238,9 +237,7 @@ class RefreshRoleStep(KindOfVmStep[RefreshRole]):
 
     def outlook(self, request: RefreshRole, trial: StepTrial) -> Remark:
         name = self.known_vm(request, trial.before).name
-        return Remark(
-            Rating.IN_PROGRESS, f"The cluster reads again where {name} has its files, which a failover needs."
-        )
+        return Remark.note(f"The cluster reads again where {name} has its files, which a failover needs.")
 
     def result_in(self, seen: GoalInReading) -> StepEvidence:
         return StepEvidence.PARTLY_REACHED

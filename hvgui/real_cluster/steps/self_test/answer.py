@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.results.brief import Brief, Figure, Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, OWN_WORDS, Brief, Figure, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import format_seconds
 from hvgui.real_cluster.steps.self_test.report import CANCELED, SelfTestReport, StepOutcome
@@ -11,9 +11,13 @@ from hvgui.real_cluster.steps.self_test.report import CANCELED, SelfTestReport, 
 def summarize_report(report: SelfTestReport) -> Brief:
     """Return the answer. It's only green if every step was tried, went as rehearsed, and was cleaned up."""
     sentence, rating, consequence = _headline(report)
-    remarks = [Remark(Rating.BAD, text, "left-behind") for text in (*report.left_behind, report.why_not_kept) if text]
+    remarks = [
+        Remark(Rating.BAD, text, "left-behind", NO_SUBJECT)
+        for text in (*report.left_behind, report.why_not_kept)
+        if text
+    ]
     if report.stop_message and report.stopped_by != CANCELED:
-        remarks.append(Remark(Rating.WARNING, report.stop_message, "stopped"))
+        remarks.append(Remark(Rating.WARNING, report.stop_message, "stopped", OWN_WORDS))
     cleanup = "The test's VMs and folder are removed."
     if report.left_behind:
         cleanup = f"{sentence}."

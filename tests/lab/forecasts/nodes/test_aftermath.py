@@ -11,7 +11,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority, UnreadMemory
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement
-from hvgui.cluster.results.brief import Brief, Remark, brief_of, varied
+from hvgui.cluster.results.brief import NO_SUBJECT, Brief, Remark, brief_of, varied
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
@@ -67,7 +67,7 @@ def test_assumed_memory_makes_the_sentence_conditional() -> None:
 
 
 def test_sentence_has_the_rating_of_its_worst_remark_but_not_of_a_note() -> None:
-    note, bad = Remark(Rating.IN_PROGRESS, "A note."), Remark(Rating.BAD, "Bad.")
+    note, bad = Remark.note("A note."), Remark(Rating.BAD, "Bad.", "", NO_SUBJECT)
     assert brief_of("Fine.", Rating.GOOD, (note,)).rating is Rating.GOOD
     assert brief_of("Fine.", Rating.GOOD, (note, bad)) == Brief(bad.text, Rating.BAD, (note,), outcome="Fine.")
 

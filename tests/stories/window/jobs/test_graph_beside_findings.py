@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QApplication, QPushButton
 
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
@@ -60,7 +60,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
         assert findings.more.isVisible()
         assert findings.more.text().startswith(f"{len(dialog.answer.brief.remarks) - len(shown_rows)} ")
 
-    remarks = tuple(Remark(Rating.WARNING, f"{number}. {FINDING}") for number in range(FINDING_COUNT))
+    remarks = tuple(Remark(Rating.WARNING, f"{number}. {FINDING}", "", NO_SUBJECT) for number in range(FINDING_COUNT))
     brief = replace(dialog.brief(), rating=Rating.WARNING, remarks=remarks)
     monkeypatch.setattr(dialog, "brief", lambda: brief)
     dialog.redraw()

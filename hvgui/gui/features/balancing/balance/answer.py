@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Tip, TipState
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import PENDING, Brief, Remark, brief_of, extended
+from hvgui.cluster.results.brief import OWN_WORDS, PENDING, Brief, Remark, brief_of, extended
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.values.units import in_seconds
@@ -61,7 +61,7 @@ def _before(job: BalanceJob) -> Brief:
 
 def tip_brief(cluster: Cluster, tip: Tip, now_ns: int) -> Brief:
     """Return why a node is overloaded, what the recommended move would change, and what happens without the user."""
-    reason = Remark(Rating.IN_PROGRESS, f"{tip.reason}.")
+    reason = Remark.note(f"{tip.reason}.")
     if tip.vm is None or tip.target is None:
         return Brief(reason.text, Rating.WARNING, outcome=move_text(cluster, tip))
     effect = tr(
@@ -74,7 +74,7 @@ def tip_brief(cluster: Cluster, tip: Tip, now_ns: int) -> Brief:
         target_after=share_text(tip.target_after),
     )
     headline = move_text(cluster, tip)
-    notes = (Remark(Rating.IN_PROGRESS, effect), reason)
+    notes = (Remark.note(effect), reason)
     if tip.state is TipState.UNDER_WAY:
         return Brief(headline, Rating.IN_PROGRESS, notes, outcome=tr("In progress."))
     if tip.state is TipState.DISMISSED:
@@ -94,15 +94,22 @@ def _during(job: BalanceJob) -> Brief:
 
 def _after(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
     remarks = [
-        Remark(Rating.BAD, part.refusal, "refused")
+        Remark(Rating.BAD, part.refusal, "refused", part.vm_name)
         for part in job.parts
         if part.refusal and part.phase is JobPhase.FAILED
     ]
     if job.hindrance:
-        remarks.append(Remark(Rating.BAD, job.hindrance, "hindered"))
+        remarks.append(Remark(Rating.BAD, job.hindrance, "hindered", OWN_WORDS))
     if balanced := sorted(job.balanced & job.cluster.vms.keys()):
         template = "Load balancing moved {vms} meanwhile, so the result differs from the plan."
-        remarks.append(Remark(Rating.WARNING, tr(template, vms=vm_names(job.cluster, balanced)), "moved-meanwhile"))
+        remarks.append(
+            Remark(
+                Rating.WARNING,
+                tr(template, vms=vm_names(job.cluster, balanced)),
+                "moved-meanwhile",
+                vm_names(job.cluster, balanced),
+            )
+        )
     if job.phase is not JobPhase.DONE:
         rating = NEUTRAL if job.phase is JobPhase.CANCELED else Rating.WARNING
         return brief_of(tr("The plan was stopped"), rating, remarks)

@@ -50,8 +50,8 @@ def _add_part(job: BalanceJob, move: VmMove, part: JobPart) -> None:
         return
     move.note = part.refusal or move.note
     if part in job.skipped:
-        move.status = Remark(Rating.UNKNOWN, tr("Skipped"), "skipped")
+        move.status = Remark(Rating.UNKNOWN, tr("Skipped"), "skipped", move.name)
     elif part.phase is JobPhase.FAILED:
-        move.status = Remark(Rating.BAD, tr("Refused"), "refused")
+        move.status = Remark(Rating.BAD, tr("Refused"), "refused", move.name)
     else:
-        move.status = Remark(Rating.UNKNOWN, tr("Not begun"), "not-begun")
+        move.status = Remark(Rating.UNKNOWN, tr("Not begun"), "not-begun", move.name)

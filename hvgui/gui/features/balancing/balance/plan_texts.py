@@ -49,7 +49,7 @@ def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
     scores = tr("It goes from {before} to {after}.", before=f"{plan.score_before:.4f}", after=f"{plan.score_after:.4f}")
     is_gain = bool(plan.moves) and plan.policy is Policy.PACK  # The quiet line has it then.
     if not is_gain and (emptied := emptied_text(cluster, plan)):
-        remarks.append(Remark(Rating.IN_PROGRESS, emptied))
+        remarks.append(Remark.note(emptied))
     details = (
         Detail(WHY, (_effort_text(cluster, plan),) if plan.moves else ()),
         Detail("Before and after", tuple(_node_line(cluster, node, plan.doubt) for node in plan.nodes)),

@@ -10,13 +10,24 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.brief import Brief, Detail, Remark, as_sentence, remark_on, rests_on, said_once, sentences_of
+from hvgui.cluster.results.brief import (
+    NO_SUBJECT,
+    Brief,
+    Detail,
+    Remark,
+    as_sentence,
+    remark_on,
+    rests_on,
+    said_once,
+    sentences_of,
+)
 from hvgui.cluster.results.harm_answer import led_by_harm
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict, ReasonCode, VerdictValue
 from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome, WhatIfReport
-from hvgui.cluster.rules.knowledge.gaps import gap_remedy
+from hvgui.cluster.rules.knowledge.gaps import gap_remedy, gap_subject
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.reports.what_if_report import case_clause, fate_sentences, repair_text
@@ -78,7 +89,7 @@ def case_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | 
     if not quiet_line and remarks:
         quiet_line = remarks.pop(0).text
     if report is not None and not report.is_complete:
-        remarks.insert(0, Remark(NEUTRAL, tr("You canceled the simulation. Other cases may end worse.")))
+        remarks.insert(0, Remark.note(tr("You canceled the simulation. Other cases may end worse.")))
     return Brief(headline, rating, tuple(remarks), outcome=quiet_line, figures=case_figures(outcome, cluster, rating))
 
 
@@ -220,19 +231,27 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
     verdict = outcome.verdict
     if verdict is not None and verdict.reasons:
         if (gap := verdict.reasons[0].gap) is not None:
-            yield Remark(Rating.UNKNOWN, gap_remedy(cluster, gap), "not-read")
+            yield Remark(Rating.UNKNOWN, gap_remedy(cluster, gap), "not-read", gap_subject(cluster, gap))
         for reason in verdict.reasons[1:]:
             if reason.code is not ReasonCode.KNOWN_FAULT:  # The caveats have those.
-                yield Remark(reason.code.verdict.rating, reason_sentence(cluster, reason), reason.code.value)
+                yield Remark(
+                    reason.code.verdict.rating, reason_sentence(cluster, reason), reason.code.value, NO_SUBJECT
+                )
     elif outcome.doubt and outcome.value is not VerdictValue.UNKNOWN:
         yield Remark(
-            Rating.UNKNOWN, tr("The result isn't certain, because {doubt}.", doubt=outcome.doubt), "not-certain"
+            Rating.UNKNOWN,
+            tr("The result isn't certain, because {doubt}.", doubt=outcome.doubt),
+            "not-certain",
+            THE_CLUSTER,
         )
     elif outcome.doubt:
         harm = _harm(outcome, cluster) or _price(outcome, cluster)
         if harm:
             yield Remark(
-                Rating.WARNING, tr("With the values that the lab assumes, {harm}.", harm=harm), "harm-if-assumed"
+                Rating.WARNING,
+                tr("With the values that the lab assumes, {harm}.", harm=harm),
+                "harm-if-assumed",
+                THE_CLUSTER,
             )
     if outcome.has_quorum and not outcome.is_survived:
         yield from _other_consequences(outcome, cluster, rating)
@@ -242,14 +261,14 @@ def _other_consequences(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating
     """Yield what else the picture shows, because a negative verdict only names its main reason."""
     if outcome.verdict is None or outcome.verdict.reason(ReasonCode.NO_HOST, ReasonCode.NO_MEMORY):
         sentences, _ = fate_sentences(replace(outcome, fates=outcome.clustered_down), cluster, _MAX_VM_REMARKS)
-        yield from (Remark(rating, sentence, "interrupted") for sentence in sentences)
+        yield from (Remark(rating, sentence, "interrupted", NO_SUBJECT) for sentence in sentences)
     if unclustered := [fate for fate in outcome.stays_down if not fate.is_clustered]:
         singular = "{names} isn't clustered, so it stays offline."
         plural = "{names} aren't clustered, so they stay offline."
-        yield Remark(Rating.WARNING, _about_vms(cluster, unclustered, singular, plural), "not-clustered")
+        yield Remark(Rating.WARNING, _about_vms(cluster, unclustered, singular, plural), "not-clustered", THE_CLUSTER)
     low_on_memory = only_low_on_memory(outcome)
     if overloaded := [node for node in outcome.overloaded if node not in low_on_memory]:
-        yield Remark(Rating.WARNING, f"{_are_overloaded(cluster, overloaded)}.", "overloaded")
+        yield Remark(Rating.WARNING, f"{_are_overloaded(cluster, overloaded)}.", "overloaded", THE_CLUSTER)
 
 
 def _troubles(outcome: WhatIfOutcome) -> Iterator[Remark]:
@@ -271,6 +290,6 @@ def _notes(outcome: WhatIfOutcome) -> Iterator[Remark]:
     """Yield how long a drain interrupts the VMs, and how long the pool needs."""
     if outcome.case.kind is WhatIfKind.DRAIN and outcome.back_count:
         span = outcome.longest_downtime_text
-        yield Remark(Rating.IN_PROGRESS, tr("The longest pause of a VM is {span}.", span=span))
+        yield Remark.note(tr("The longest pause of a VM is {span}.", span=span))
     if outcome.case.drive is not None and outcome.is_survived:
-        yield Remark(Rating.IN_PROGRESS, repair_text(outcome))
+        yield Remark.note(repair_text(outcome))

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, as_sentence
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.verdict import VerdictValue
@@ -224,9 +225,11 @@ class WhatIfPanel(ScrollArea):
     def _show_brief(self, outcome: WhatIfOutcome) -> None:
         brief = case_brief(outcome, self.run.cluster, self.run.report)
         # The line that counts what is fixed only in the lab is hidden with the findings.
-        caveat = (Remark(Rating.WARNING, self._health.caveat, "only-in-lab"),) if self._health.caveat else ()
+        caveat = (
+            (Remark(Rating.WARNING, self._health.caveat, "only-in-lab", THE_CLUSTER),) if self._health.caveat else ()
+        )
         note = stand_in_note(self.run.cluster)
-        notes = (Remark(Rating.IN_PROGRESS, note),) if note else ()
+        notes = (Remark.note(note),) if note else ()
         remarks = (*caveat, *notes, *brief.remarks)
         figures = (*brief.figures, *self._figure_of_all_cases())
         brief = replace(brief, remarks=remarks, details=self._details, figures=figures)

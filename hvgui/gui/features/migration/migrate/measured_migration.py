@@ -106,7 +106,7 @@ class MeasuredMigration:
 
     def brief(self) -> Brief:
         """Return one sentence, with what wasn't measured or forecast below it."""
-        notes = [Remark(Rating.IN_PROGRESS, note) for note in self._notes()]
+        notes = [Remark.note(note) for note in self._notes()]
         return extended(self._headline(), notes)
 
     def _headline(self) -> Brief:

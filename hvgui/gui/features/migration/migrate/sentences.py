@@ -11,7 +11,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import PassRule
-from hvgui.cluster.results.brief import Brief, Figure, Remark, as_sentence, brief_of, extended
+from hvgui.cluster.results.afterward import THE_CLUSTER
+from hvgui.cluster.results.brief import NO_SUBJECT, OWN_WORDS, Brief, Figure, Remark, as_sentence, brief_of, extended
 from hvgui.cluster.results.harm import NOT_FORECAST, WILL_FAIL, Harm
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, clients_brief, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
@@ -166,7 +167,7 @@ def brief_before(
     label = with_boot_mark("blackout", kind is TaskKind.MOVE)
     return replace(
         answer,
-        remarks=tuple(Remark(Rating.WARNING, loss, CLIENTS_NOTICE) for loss in losses),
+        remarks=tuple(Remark(Rating.WARNING, loss, CLIENTS_NOTICE, NO_SUBJECT) for loss in losses),
         outcome=tr("{vm} moves to {node}. {limit}", vm=vm, node=node, limit=limit).rstrip(),
         figures=(time, blackout_figure(blackout, label, is_noticed=bool(harm.vms))),
     )
@@ -244,7 +245,7 @@ def _past_losses(result: MigrationResult, kind: TaskKind, copying: Copying, *, i
         losses.append(tr("The video stalled for {length}.", length=format_seconds(result.stall_seconds)))
     if is_long_blackout(result.blackout_seconds):
         losses += _why_blackout_is_long(result, copying)
-    return [Remark(Rating.WARNING, loss, "clients-lose") for loss in losses]
+    return [Remark(Rating.WARNING, loss, "clients-lose", NO_SUBJECT) for loss in losses]
 
 
 # Several VMs
@@ -293,7 +294,7 @@ def several_before(
 ) -> Brief:
     """Summarize the forecast for several VMs. Its caller adds the caveats of the `harm`."""
     tally = _Tally(tasks, str)
-    failures = [Remark(rating_of(task), will_fail(task.message), WILL_FAIL) for task in tally.stayed]
+    failures = [Remark(rating_of(task), will_fail(task.message), WILL_FAIL, NO_SUBJECT) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
     outcome = tr("{moved} of {count} VMs will move.", moved=headcount.moving, count=headcount.selected)
@@ -320,14 +321,14 @@ def troubles_so_far(tasks: Sequence[Task], name_of: Callable[[VmId], str]) -> li
     tally = _Tally(tasks, name_of)
     canceled = [task for task in tally.stayed if task.state is TaskState.CANCELLED]
     failed = [task for task in tally.stayed if task.state is not TaskState.CANCELLED]
-    troubles = [Remark(rating_of(task), _how_it_ended(task), "not-moved") for task in failed]
+    troubles = [Remark(rating_of(task), _how_it_ended(task), "not-moved", name_of(task.vm)) for task in failed]
     if canceled:
         words = ("The migration of {vms} was canceled.", "The migrations of {vms} were canceled.")
         names = few_names([name_of(task.vm) for task in canceled])
-        troubles.append(Remark(rating_of(canceled[0]), counted(len(canceled), *words, vms=names), "canceled"))
+        troubles.append(Remark(rating_of(canceled[0]), counted(len(canceled), *words, vms=names), "canceled", names))
     if tally.noticed:
         sentence = tr("Clients of {vms} noticed: the longest blackout was {blackout}.", **tally.values)
-        troubles.insert(0, Remark(Rating.WARNING, sentence, "clients-lose"))
+        troubles.insert(0, Remark(Rating.WARNING, sentence, "clients-lose", THE_CLUSTER))
     return troubles
 
 
@@ -338,7 +339,7 @@ def several_after(tasks: Sequence[Task], headcount: Headcount, name_of: Callable
     due_count = headcount.selected - headcount.already_there
     if unstarted := due_count - headcount.moving - len(tally.stayed):
         sentence = counted(unstarted, "{count} VM couldn't be migrated.", "{count} VMs couldn't be migrated.")
-        troubles.append(Remark(Rating.WARNING, sentence, "clients-lose"))
+        troubles.append(Remark(Rating.WARNING, sentence, "clients-lose", OWN_WORDS))
     if not tally.moved:
         return brief_of(tr("No VM was migrated."), NEUTRAL, troubles)
     headline = tr("{moved} of {count} VMs moved", moved=headcount.moving, count=due_count)

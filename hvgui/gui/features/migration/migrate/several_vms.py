@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.results.brief import PENDING, Remark
+from hvgui.cluster.results.brief import OWN_WORDS, PENDING, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.migration.migrate.job import MigrateJob
@@ -27,7 +27,7 @@ _ENDS_OF_STEPS = {
 
 def moves_of(job: MigrateJob, names: Mapping[VmId, str]) -> list[VmMove]:
     """Return a move for each VM, in the order of `names`."""
-    checking = Remark(Rating.UNKNOWN, tr("Checking..."), PENDING)
+    checking = Remark(Rating.UNKNOWN, tr("Checking..."), PENDING, OWN_WORDS)
     vms = job.cluster.vms
     courses = job.courses
     is_sent = bool(job.parts)
@@ -49,18 +49,18 @@ def _add_plan(move: VmMove, plan: PlannedMigration, names: Mapping[VmId, str]) -
     if plan.request is not None:
         move.target = plan.request.to
     if plan.is_there:
-        move.status = Remark(Rating.UNKNOWN, tr("Already there"), "already-there")
+        move.status = Remark(Rating.UNKNOWN, tr("Already there"), "already-there", move.name)
         move.size_bytes = 0
     elif plan.leader is not None:
         move.note = tr("{vm} takes it along.", vm=names[plan.leader])
         if move.expected is None:  # A VM that is off has no migration of its own.
-            move.status = Remark(Rating.UNKNOWN, tr("Goes along"), "goes-along")
+            move.status = Remark(Rating.UNKNOWN, tr("Goes along"), "goes-along", move.name)
     elif plan.waits and not plan.problems:
         move.note = tr("It waits for the memory that the others free.")
     elif plan.problems:
         move.note = (blockers(plan.problems) or plan.problems)[0].message
         if plan.is_blocked:
-            move.status = Remark(Rating.BAD, tr("Can't migrate"), "refused")
+            move.status = Remark(Rating.BAD, tr("Can't migrate"), "refused", move.name)
 
 
 def _add_part(move: VmMove, part: JobPart) -> None:
@@ -68,11 +68,11 @@ def _add_part(move: VmMove, part: JobPart) -> None:
     move.task = part.task
     move.progress = part.progress
     if part.refusal:
-        move.status = Remark(Rating.BAD, tr("Refused"), "refused")
+        move.status = Remark(Rating.BAD, tr("Refused"), "refused", move.name)
         move.note = part.refusal
     elif part.phase.is_over and (part.task is None or phase_of_task(part.task) is not part.phase):
         text, rating = _ENDS_OF_STEPS[part.phase]
-        move.status = Remark(rating, tr(text), "state")
+        move.status = Remark(rating, tr(text), "state", move.name)
 
 
 def vm_worth_showing(job: MigrateJob) -> VmId:

@@ -179,7 +179,7 @@ def _staying(moves: Sequence[VmMove], template: str) -> list[Remark]:
     names = [move.name for move in moves if move.status is not None and move.status.rating.is_trouble]
     if not names:
         return []
-    return [Remark(Rating.WARNING, tr(template, vms=list_names(names)), "not-moved")]
+    return [Remark(Rating.WARNING, tr(template, vms=list_names(names)), "not-moved", list_names(names))]
 
 
 def _measured_progress(job: DrainJob, drain: MeasuredDrain, running: Brief) -> Brief:
@@ -206,7 +206,7 @@ def _after(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
         sentence, *reasons = sentences_of(worst.message) or (tr("How it has ended isn't known."),)
         rating = phase_of_task(worst).rating
         staying = _staying(moves, "{vms} didn't move.") if worst.state is TaskState.FAILED else []
-        remarks = tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons)
+        remarks = tuple(Remark.note(reason) for reason in reasons)
         return Brief(sentence, rating, remarks, outcome=staying[0].text if staying else "")
     seconds = in_seconds(max(work.ended_ns or 0 for work in operations) - min(work.asked_ns for work in operations))
     time = whole_time(seconds)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.brief import Brief, Remark, extended
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
@@ -83,7 +82,7 @@ class DrainDialog(MovesDialog[DrainJob]):
         brief = draft_words(self.job)
         view = self.context.cluster_view
         if view is not None and view.health.caveat:
-            brief = extended(brief, [Remark(Rating.IN_PROGRESS, view.health.caveat)])
+            brief = extended(brief, [Remark.note(view.health.caveat)])
         return self.with_guesses(brief)
 
     def draw(self) -> None:

@@ -10,8 +10,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState, PlanStep
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import (
+    NO_SUBJECT,
+    OWN_WORDS,
     PENDING,
     RESTS_ON,
     WHY,
@@ -68,9 +71,9 @@ _AFTER_MAINTENANCE = (
 )
 """What should be in order again when all nodes are back, besides the load and the rules of each node."""
 _AS_FORECAST = {
-    FindingKind.VOLUME_OFFLINE: Remark(Rating.WARNING, "Volumes went offline.", "volumes-offline"),
+    FindingKind.VOLUME_OFFLINE: Remark(Rating.WARNING, "Volumes went offline.", "volumes-offline", THE_CLUSTER),
     FindingKind.RULE: redundancy_note("A rule was broken."),
-    FindingKind.OVERLOAD: Remark(Rating.WARNING, "A node was low on memory or overloaded.", "overloaded"),
+    FindingKind.OVERLOAD: Remark(Rating.WARNING, "A node was low on memory or overloaded.", "overloaded", THE_CLUSTER),
 }
 _LOST_REDUNDANCY = {
     FindingKind.OTHER_NODE_FAILS: "Meanwhile, no other node may fail.",
@@ -197,7 +200,7 @@ def _state_of_maintenance(job: MaintenanceJob, view: ClusterView | None) -> Brie
     seen = job.bridge.incidents.maintenance
     migrations = [] if seen is None else list(seen.moves.values())
     interruptions = what_was_interrupted(cluster, migrations, agreed_stops=_agreed_stops(job))
-    troubles = [Remark(Rating.WARNING, text, "maintenance") for text in interruptions]
+    troubles = [Remark(Rating.WARNING, text, "maintenance", NO_SUBJECT) for text in interruptions]
     if plan.state is not PlanState.RUNNING and view is not None:
         troubles += remaining_troubles(view, cluster.nodes, _AFTER_MAINTENANCE)
     comparison = ""
@@ -205,10 +208,10 @@ def _state_of_maintenance(job: MaintenanceJob, view: ClusterView | None) -> Brie
         comparison = _against_forecast(job, forecast, end_ns)
         troubles = [*_overrun(forecast, end_ns), *troubles, *_troubles_as_forecast(job, forecast, end_ns)]
     if plan.state is PlanState.FAILED:
-        troubles.insert(0, Remark(Rating.BAD, plan.message, "stopped"))
+        troubles.insert(0, Remark(Rating.BAD, plan.message, "stopped", OWN_WORDS))
     if seen is not None and not seen.is_partial and migrations and plan.state is not PlanState.RUNNING:
         count = counted(len(migrations), "There was {count} migration.", "There were {count} migrations.")
-        troubles.append(Remark(NEUTRAL, count))
+        troubles.append(Remark.note(count))
     details = (turns_detail(cluster, job.bridge.time_ns, forecast),)
     brief = brief_of(tr(headline), rating, (*troubles, *half_done_nodes(cluster)), details, figures)
     return replace(
@@ -240,7 +243,11 @@ def _step_text(cluster: Cluster, now_ns: int) -> str:
 def _overrun(forecast: MaintenanceForecast, end_ns: int) -> list[Remark]:
     if end_ns <= forecast.end_ns:
         return []
-    return [Remark(Rating.WARNING, tr("The window ended at {end}.", end=forecast.clock(forecast.end_ns)), "too-long")]
+    return [
+        Remark(
+            Rating.WARNING, tr("The window ended at {end}.", end=forecast.clock(forecast.end_ns)), "too-long", OWN_WORDS
+        )
+    ]
 
 
 def _troubles_as_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, end_ns: int) -> list[Remark]:
@@ -252,7 +259,7 @@ def _troubles_as_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, en
     if FindingKind.DOWNTIME in troubles:
         agreed = _agreed_stops(job)
         others = [vm_night for vm_night in forecast.night.vms if vm_night.vm not in agreed]
-        remarks += [Remark(Rating.WARNING, text, "maintenance") for text in _downtime_texts(others)]
+        remarks += [Remark(Rating.WARNING, text, "maintenance", NO_SUBJECT) for text in _downtime_texts(others)]
     return remarks
 
 

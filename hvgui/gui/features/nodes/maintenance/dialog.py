@@ -235,7 +235,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         if self._answered is None or self._answered[0] is not forecast:
             brief = plan_answer(self.planner, self.job.cluster)
             if note := stand_in_note(self.job.cluster):
-                brief = replace(brief, remarks=(Remark(Rating.IN_PROGRESS, note), *brief.remarks))
+                brief = replace(brief, remarks=(Remark.note(note), *brief.remarks))
             self._answered = (forecast, brief)
         return self._answered[1]
 

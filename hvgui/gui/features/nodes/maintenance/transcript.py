@@ -21,7 +21,7 @@ def is_from_cluster(night: RealNight, cluster_name: str) -> bool:
 
 def transcript_answer(night: RealNight, cluster_name: str) -> Brief:
     """Return how the real night went."""
-    notes = tuple(Remark(Rating.IN_PROGRESS, note) for note in night.notes)
+    notes = tuple(Remark.note(note) for note in night.notes)
     if not is_from_cluster(night, cluster_name):
         sentence = tr("This transcript is from {one}, not from {other}.", one=night.cluster, other=cluster_name)
         return Brief(sentence, Rating.WARNING, notes, outcome=night.summary)

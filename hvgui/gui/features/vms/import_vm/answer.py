@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import (
+    NO_SUBJECT,
     PENDING,
     Brief,
     Figure,
@@ -216,7 +217,7 @@ def _note_other_import(job: ImportJob) -> Iterator[Remark]:
     if job.backend.is_simulated:
         return
     if other_import := running_job_text(job.measured_imports):
-        yield Remark(Rating.IN_PROGRESS, other_import)
+        yield Remark.note(other_import)
 
 
 # After it was sent
@@ -296,7 +297,7 @@ def _after_a_bad_end(job: ImportJob) -> Brief:
 
 def _failures(job: ImportJob) -> list[Remark]:
     """Return the worst first."""
-    failures = [Remark(new.phase.rating, new.failure, "failed") for new in job.new_vms if new.failure]
+    failures = [Remark(new.phase.rating, new.failure, "failed", NO_SUBJECT) for new in job.new_vms if new.failure]
     return sorted(failures, key=lambda failure: -failure.rating.rank)
 
 

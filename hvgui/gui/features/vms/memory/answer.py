@@ -11,6 +11,7 @@ from hvgui.cluster.records.tasks import Phase, Task
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import (
+    OWN_WORDS,
     PENDING,
     Brief,
     Remark,
@@ -87,7 +88,8 @@ def answer_of(job: MemoryJob, _view: ClusterView | None = None) -> Brief:
     if job.phase is JobPhase.DONE:
         return _when_done(job)
     return _worst_first(
-        _mishaps(job) or [Remark(Rating.WARNING, tr("It isn't known how the change has ended."), "end-unknown")]
+        _mishaps(job)
+        or [Remark(Rating.WARNING, tr("It isn't known how the change has ended."), "end-unknown", OWN_WORDS)]
     )
 
 
@@ -239,11 +241,13 @@ def _why_no_forecast(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark | Non
         return Remark(Rating.WARNING, why, "outlook-unknown", vm.name)
     if vm.assigned_bytes:
         if forecast.failure:
-            return Remark(Rating.WARNING, forecast.failure, "not-forecast")
+            return Remark(Rating.WARNING, forecast.failure, "not-forecast", vm.name)
         if forecast.preview is None or not forecast.is_current:
-            return Remark(Rating.UNKNOWN, tr("Calculating the forecast..."), code=PENDING)
+            return Remark(Rating.UNKNOWN, tr("Calculating the forecast..."), code=PENDING, subject=vm.name)
         if forecast.preview.duration_seconds is None:
-            return Remark(Rating.UNKNOWN, tr("The forecast ended before the change was complete."), "not-forecast")
+            return Remark(
+                Rating.UNKNOWN, tr("The forecast ended before the change was complete."), "not-forecast", vm.name
+            )
     return None
 
 
@@ -287,7 +291,7 @@ def _doubts(outlook: MemoryOutlook) -> Iterator[Remark]:
         yield from caveats_of(memory_doubts(outlook.cluster, vm, outlook.drafted_settings(vm)))
     if len(outlook.vms) > MAX_JUDGED_VMS:
         text = "The settings of all VMs are checked, but only the first {count} are forecast."
-        yield Remark(Rating.UNKNOWN, tr(text, count=MAX_JUDGED_VMS), "not-judged")
+        yield Remark(Rating.UNKNOWN, tr(text, count=MAX_JUDGED_VMS), "not-judged", OWN_WORDS)
 
 
 def _notes(outlook: MemoryOutlook, rating: Rating) -> Iterator[str]:
@@ -390,6 +394,8 @@ def _when_done(job: MemoryJob) -> Brief:
 def _mishaps(job: MemoryJob) -> list[Remark]:
     """Return what went wrong with the parts of the job."""
     mishaps = [
-        Remark(part.phase.rating, end_text(part), "unfinished") for part in job.parts if part.phase.can_be_tried_again
+        Remark(part.phase.rating, end_text(part), "unfinished", part.vm_name)
+        for part in job.parts
+        if part.phase.can_be_tried_again
     ]
     return mishaps[:_MAX_LISTED_PROBLEMS]

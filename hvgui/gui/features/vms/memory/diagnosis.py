@@ -138,7 +138,7 @@ class MemoryDiagnosis:
         if not is_dynamic(self.cluster, self.vm):
             return self._static()
         if why := why_it_stands(self.cluster, self.vm):
-            return Remark(Rating.IN_PROGRESS, why)
+            return Remark.note(why)
         remark = self._held_back() or self._still_growing() or self._enough()
         if not self.path.moves_to:
             return remark

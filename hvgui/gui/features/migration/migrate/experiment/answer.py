@@ -87,7 +87,7 @@ def answer_experiment(job: MigrateJob, forecast: ExperimentForecast, real: Exper
     return with_unknowns(brief, job.draft.unknowns)
 
 
-def _keep_warnings(job: MigrateJob, tried: MigrationConditions, real: MigrationConditions) -> Iterator[Remark]:
+def _keep_warnings(job: MigrateJob, tried: MigrationConditions, real: MigrationConditions) -> tuple[Remark, ...]:
     """Return the draft's warnings. Their remedies stay in the form, because here they would crowd out the figures."""
     problems = tuple(replace(problem, remedy="") for problem in job.draft.problems)
     if tried.link_bytes_per_second != real.link_bytes_per_second:
@@ -179,7 +179,10 @@ def _remarks_on_others(forecast: ExperimentForecast, task: Task) -> Iterator[Rem
     names = [] if harm is None else [entry.name for entry in harm.vms if entry.vm != task.vm]
     if names:
         yield Remark(
-            Rating.WARNING, tr("{vms} would be interrupted meanwhile.", vms=few_names(names)), "interrupts-others"
+            Rating.WARNING,
+            tr("{vms} would be interrupted meanwhile.", vms=few_names(names)),
+            "interrupts-others",
+            few_names(names),
         )
 
 

@@ -11,7 +11,7 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Figure, Remark, brief_of
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.offloading import zeroing_offload
 from hvgui.cluster.rules.vms.guests import guest_disks, is_blank
@@ -112,7 +112,7 @@ def _note_other_state(job: AddDiskJob) -> Iterator[Remark]:
     for later in preview.vms:
         if later.id == job.vm.id and later.state is not job.vm.state:
             sentence = tr("{vm} will be {state} by the time this is done.", vm=later.name, state=label(later.state))
-            yield Remark(NEUTRAL, sentence)
+            yield Remark.note(sentence)
 
 
 def list_side_effects(job: AddDiskJob) -> Iterator[str]:
