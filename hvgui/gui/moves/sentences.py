@@ -17,7 +17,7 @@ from hvgui.cluster.results.harm_answer import (
     longest_blackout_text,
     under_headline,
 )
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.jobs.answers.figures import time_left
 from hvgui.gui.jobs.answers.rated_answer import remaining_risks
@@ -46,7 +46,8 @@ def with_moves(brief: Brief, moves: Sequence[VmMove], job: Job[Any]) -> Brief:
     noticed = {entry.vm for entry in past.vms}
     noticed.update(entry.vm for entry in harm.vms if entry.vm in ahead or not entry.kind.is_blackout)
     # Beside a fault or an unknown, a zero only speaks of the simulated blackouts.
-    is_promised = bool(noticed) or (brief.code in ("", PROMISE) and not remaining_risks(job))
+    has_caveat = job.phase is JobPhase.DRAFTING and any(caveat.rating is not NEUTRAL for caveat in harm.caveats)
+    is_promised = bool(noticed) or (brief.code in ("", PROMISE) and not has_caveat and not remaining_risks(job))
     figures = [_progress_figure(moves, job.phase)]
     is_unforeseen = job.phase.is_active and job.backend.is_simulated and not job.sent_harm.is_known
     if noticed or not is_unforeseen:

@@ -79,7 +79,7 @@ def forecast_tone(found: Forecast) -> Rating:
 
 
 def plan_verdict(cluster: Cluster, plan: BalancePlan) -> tuple[str, Rating]:
-    brief = plan_brief(cluster, plan)
+    brief = judge(plan.harm, plan.assessment, plan_brief(cluster, plan))
     return brief.text, brief.rating
 
 

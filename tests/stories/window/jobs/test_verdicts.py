@@ -30,7 +30,8 @@ def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, fu
     qtbot.waitUntil(lambda: bool(said.brief.figures))
     shown = "\n".join((said.brief.sentence, *(row.line.text for row in said.remarks.rows)))
     assert "HOST2 will be low on memory: its VMs will use 752 GB of the 752 GB" in shown
-    assert "DC01 and DC02 will run together on HOST2" in shown
+    assert "HOST2 would be overloaded around 05:00" in shown
+    assert "DC01 and DC02 will run together on HOST2" in said.brief.text
     assert said.banner.property("tone") == "warning"
     said.details.links[0].click()
     assert "Not checked: applications in the guests" in label_text(page, "answer details")

@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Operation
-from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.maintenance_plan import MaintenanceForecast
+from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.jobs.backends.lab_backend import LabBackend
 from hvgui.gui.jobs.draft import Draft
@@ -77,6 +77,10 @@ class MaintenanceDraft(Draft):
         # Reading again doesn't cure a fault.
         gaps = [finding for finding in self.forecast.findings if finding.gap and not finding_kind_of(finding.gap)]
         return tuple(unread_facts(gaps))
+
+    def faults(self) -> tuple[Remark, ...]:
+        risks = () if self.harm is None else self.harm.risks
+        return tuple(risk for risk in risks if risk.code == FindingKind.NOTE.value)
 
     def not_checked(self, cluster: Cluster) -> tuple[str, ...]:
         del cluster
