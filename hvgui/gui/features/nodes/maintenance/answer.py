@@ -115,7 +115,9 @@ def _lead(forecast: MaintenanceForecast, harm: Harm, cluster: Cluster) -> Brief:
     if harm.fails:
         return _why_not(forecast, troubles)
     gaps = [finding for finding in forecast.findings if finding.gap is not None]
-    summary = headline_of(replace(forecast, findings=(*troubles, *gaps)), cluster)
+    # The judge makes a last partner the headline.
+    others = (trouble for trouble in troubles if trouble.kind is not FindingKind.LAST_PARTNER)
+    summary = headline_of(replace(forecast, findings=(*others, *gaps)), cluster)
     if harm.vms:
         # The list of findings tells the lesser harm, so a remark would repeat it.
         return replace(led_by_harm(Brief("", Rating.GOOD), harm), outcome=summary, remarks=())
