@@ -13,14 +13,17 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.current_status import status_of
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
+from hvgui.lab.forecasts.judge import judge
 from hvgui.lab.running.session import Session
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.requests.checks.disks.disk_plan import NewDisk
@@ -170,6 +173,19 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     dialog.list.opened.emit(dialog.list.moves[1])
     moved = _text(visible_widget(followed.app, MigrateDialog))
     assert f"{row.name} moved to " in moved and f"{row.figures.partition(',')[0]} in all" in moved
+
+
+@pytest.mark.thorough
+def test_plan_to_balance_gets_the_color_of_its_trial(qtbot: QtBot, follow: Follow, record: ClusterRecord) -> None:
+    followed = follow(record)
+    followed.read(10)
+    run_command(followed.app, "cluster.balance")
+    dialog = visible_widget(followed.app, BalanceDialog)
+    dialog.form.toggle_emptied(followed.node("HV01"))
+    qtbot.waitUntil(lambda: dialog.job.draft.can_be_sent and not dialog.job.draft.is_checking)
+    plan = dialog.job.draft.plan
+    assert dialog.brief().rating is judge(plan.harm, plan.assessment).rating is not Rating.UNKNOWN
+    dialog.close()
 
 
 def test_chip_and_status_line_of_a_drain_have_one_progress(follow: Follow, record: ClusterRecord) -> None:

@@ -62,8 +62,7 @@ class DrainDialog(MovesDialog[DrainJob]):
         super().__init__(context, job, form, form.list, view)
         self.form = form
         self.answer.move_remarks_to(form.remarks_column)
-        if isinstance(job, FailbackJob):
-            self.banner.keep_room_for_afterward()
+        self.banner.keep_room_for_afterward()
         if not job.backend.is_simulated:
             self.count_chart = view.add_chart(tr("VMs still to move"), Quantity.COUNT)
         view.picture.node_clicked.connect(self._choose_node)
