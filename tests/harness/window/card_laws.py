@@ -155,7 +155,7 @@ def list_own_ratings(dialog: JobDialog) -> Iterator[str]:
     for warning in own_warnings(dialog.draft_brief(), *trial):
         yield f"the window rates a draft by a rule of its own: {warning.key} {warning.text}"
     is_of_draft = job.status() is None and not getattr(dialog, "shows_transcript", False)
-    if is_of_draft and job.backend.is_simulated and dialog.brief().rating is not judge(*trial).rating:
+    if is_of_draft and job.backend.is_simulated and type(dialog).brief(dialog).rating is not judge(*trial).rating:
         yield "the card has another color than the judge's"
 
 

@@ -73,6 +73,10 @@ class ScriptedSession:
         self.previews.append((question, future))
         return future
 
+    def migration_remedy(self, _migrations: object) -> Future[object]:
+        """Never answer."""
+        return Future()
+
     def afterward_again(self, _subject: object) -> Future[object]:
         """Answer that nothing is left behind."""
         future: Future[object] = Future()

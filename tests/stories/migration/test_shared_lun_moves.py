@@ -52,8 +52,8 @@ def test_vms_that_share_a_lun_are_named_and_move_along(qtbot: QtBot, furnished: 
     assert not dialog.buttons.main.isEnabled()
     dialog.reject()
     dialog = _migrate(made, TaskKind.QUICK_MIGRATION)
-    said = dialog.answer.text
-    assert "VM01 uses the same LUN and will also be moved. VM01 will be saved and restored" in said
+    said = "VM01 uses the same LUN and will also be moved. VM01 will be saved and restored"
+    qtbot.waitUntil(lambda: said in dialog.answer.text)
     qtbot.waitUntil(lambda: is_accepted(dialog))
     press_main(dialog)
     bridge = _bridge(made)

@@ -191,7 +191,7 @@ def test_migrate_compare_and_a_drag_judge_the_slow_end_alike(context, blackout_s
     side = side_with(context, forecast)
     assert brief_before(forecast, kind, "VM00", "HOST2", is_real=True).rating is rating
     offer = DropOffer(Rating.UNKNOWN, "Can host VM00")
-    assert judged_offer(context.cluster, DropPlan((), (), offer), offer, forecast).tone is rating
+    assert judged_offer(context[1].cluster, DropPlan((), (), offer), offer, forecast).tone is rating
 
     is_promised = rating is Rating.GOOD
     assert ("won't notice" in words_of(side)) == is_promised

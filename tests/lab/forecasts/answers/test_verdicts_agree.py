@@ -194,7 +194,7 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
     answer = preview(saved_world.restore(saved_world.snapshot(world)), PreviewQuestion(plan.requests, ()))
     brief = judge(answer.harm, answer.consequences)
     assert brief.rating.is_trouble
-    assert "won't sustain a node failure" in brief.text
+    assert "could no longer sustain a node failure" in brief.text
 
 
 @pytest.mark.quick_cases("small-business")
