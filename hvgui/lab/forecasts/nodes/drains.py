@@ -29,7 +29,8 @@ from hvgui.lab.forecasts.nodes.aftermath import aftermath_of, why_these_nodes
 from hvgui.lab.forecasts.trial.job_trial import JobTrial
 from hvgui.lab.forecasts.trial.node_caveats import drain_uncertainties
 from hvgui.lab.messages.frames import Forecast
-from hvgui.requests.checks.nodes.drain_checks import MAX_NAMED, stay_lines, still_there, why_it_stays
+from hvgui.requests.checks.nodes.drain_blockers import MAX_NAMED
+from hvgui.requests.checks.nodes.drain_checks import stay_lines, still_there, why_it_stays
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
