@@ -314,7 +314,7 @@ class _ImportPlanner:
                 self._changed.append(f"{text}. It is imported without a network.")
                 self._export = replace(self._export, missing_switches=(*self._export.missing_switches, switch))
             arrived = joined_to_switch(self._cluster, adapter, chosen, self._choices.node)
-            if names is None and adapter.switch and arrived.switch is None:
+            if names is None and adapter.switch and arrived.switch is None and not is_missing:
                 text = (
                     f"{adapter.name} was connected to the virtual switch {adapter.switch}, which doesn't exist in "
                     "this cluster"

@@ -103,7 +103,8 @@ def _with_reasons(words: Brief, harm: Harm, worse: Assessment) -> Brief:
         words = led_by_harm(words, harm)
     # A fault that can keep the job from working precedes equally serious consequences.
     faults = [caveat for caveat in harm.risks if caveat.code in harm.fault_codes]
-    interruptions = () if words.code == INTERRUPTS else harm.interruptions
+    tells_first_interruption = words.code == INTERRUPTS and not harm.vms
+    interruptions = harm.interruptions[1:] if tells_first_interruption else harm.interruptions
     reasons = (*failures, *faults[:1], *interruptions, *remarks_on_job(worse))
     has_assumptions = any(detail.link == RESTS_ON for detail in words.details)
     brief = extended(words, reasons, () if has_assumptions else (rests_on(worse),))

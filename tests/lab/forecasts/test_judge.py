@@ -88,3 +88,9 @@ def test_request_that_an_earlier_one_leaves_no_room_is_left_out():
     forecast = forecast_as_submitted(lab.world, [StartVm(vm.id) for vm in lab.vms])
     assert (forecast.result, forecast.brief.rating) == ("succeeded", Rating.WARNING)
     assert "TWO is left out." in forecast.brief.text
+
+
+def test_words_on_one_interruption_do_not_hide_another():
+    first, second = (Remark(Rating.WARNING, f"{vm} is unavailable.", INTERRUPTS, vm) for vm in ("WEB01", "WEB02"))
+    answer = judge(Harm(interruptions=(first, second)), words=Brief("WEB01 restarts", Rating.GOOD, code=INTERRUPTS))
+    assert [reason.text for reason in reasons_of(answer)] == ["WEB01 restarts.", second.text]
