@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from collections.abc import Iterable, Sequence
 from pathlib import Path
@@ -11,8 +12,9 @@ from msgspec.structs import replace
 from hvgui.cli.terminal import BadInputError, print_error
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.exchange.files.atomic_write import atomic_write, write_files_atomically
-from hvgui.exchange.files.file_status import path_exists
+from hvgui.exchange.files.atomic_write import write_files_atomically, write_text_atomically
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import KeptFileError, check_replaceable, if_forced
 from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.lab.file.first_state import readings_of_lab
@@ -42,20 +44,19 @@ def check_outputs(outputs: Sequence[Path], inputs: Iterable[Path | None], *, ove
         check_output(path, overwrite=overwrite)
 
 
-def write_outputs(files: dict[Path, bytes]) -> None:
+def write_outputs(files: dict[Path, bytes], privacy: Privacy, *, overwrite: bool) -> None:
     """Write all of these files, or none. Raises BadInputError."""
     try:
-        write_files_atomically(files)
+        write_files_atomically(files, privacy, if_forced(overwrite))
     except OSError as error:
         path = error.filename2 or error.filename
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
 
-def write_report(path: Path, pieces: Iterable[str]) -> None:
+def write_report(path: Path, pieces: Iterable[str], privacy: Privacy, *, overwrite: bool) -> None:
     """Write a text piece by piece. If that fails, nothing is left. Raises BadInputError."""
     try:
-        with atomic_write(path) as temporary, temporary.open("w", encoding="utf-8") as file:
-            file.writelines(pieces)
+        write_text_atomically(pieces, path, privacy, if_forced(overwrite))
     except OSError as error:
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
@@ -63,18 +64,22 @@ def write_report(path: Path, pieces: Iterable[str]) -> None:
 def _check(path: Path, *, overwrite: bool) -> None:
     if path.is_dir():
         raise BadInputError(f"{path} is a folder. Enter the name of a file.")
-    if path_exists(path) and not overwrite:
-        raise BadInputError(f"{path} already exists. Use --force to replace it.")
+    try:
+        check_replaceable(path, if_forced(overwrite))
+    except KeptFileError as error:
+        if error.errno == errno.EEXIST:
+            raise BadInputError(f"{path} already exists. Use --force to replace it.") from None
+        raise BadInputError(f"Can't write {path} because {error.strerror}. Enter another name.") from None
     if not path.parent.is_dir():
         raise BadInputError(f"Can't write {path} because the folder {path.parent} doesn't exist.")
     if not os.access(path.parent, os.W_OK):
         raise BadInputError(f"Can't write {path} because no files can be created in {path.parent}.")
 
 
-def write_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) -> None:
+def write_lab(record: ClusterRecord, path: Path, *, seed: int, name: str, overwrite: bool) -> None:
     """Write a new lab with this cluster. If that fails, nothing is left. Raises BadInputError."""
     try:
-        write_new_lab(record, path, seed=seed, name=name)
+        write_new_lab(record, path, if_forced(overwrite), seed=seed, name=name)
     except LabError as error:
         raise BadInputError(str(error)) from None
 

@@ -28,7 +28,8 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.calendar import YEAR_DAYS
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.reports.capacity_report import capacity_html
 from hvgui.lab.batch.earlier_reading import add_earlier
 from hvgui.lab.capacity.options import capacity_options
@@ -40,11 +41,14 @@ from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, Opt
 from hvgui.simulation.arguments import as_path, as_size, as_string, as_vm_reference, as_whole, wrong_argument
 from hvgui.simulation.errors import WrongArgumentError
 from hvgui.simulation.records import Records, as_html, as_text
+from hvgui.simulation.saving import OwnFiles
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _RESOURCE_HEADINGS = ("Resource", "Used", "Limit", "Lasts until", "Range")
+
+_REPORTS = OwnFiles()
 
 
 class LabRoom(msgspec.Struct, frozen=True):
@@ -109,7 +113,10 @@ class LabOption(msgspec.Struct, frozen=True):
 class LabCapacity:
     """How many more VMs fit, until when the cluster lasts, and the options."""
 
-    def __init__(self, record: CapacityReport, options: Sequence[CapacityOption], caveat: str = "") -> None:
+    def __init__(
+        self, record: CapacityReport, options: Sequence[CapacityOption], privacy: Privacy, caveat: str = ""
+    ) -> None:
+        self._privacy = privacy
         self._record = record
         self._options = options
         self.caveat: str = caveat
@@ -134,9 +141,12 @@ class LabCapacity:
         """Return the report as HTML."""
         return "".join(capacity_html(self._record, self._options, self.caveat))
 
-    def save_report(self, path: str | Path) -> None:
-        """Write the report as one HTML file. Raises OSError."""
-        write_files_atomically({as_path("path", path): self.report().encode()})
+    def save_report(self, path: str | Path, *, force: bool = False) -> None:
+        """Write the report as one HTML file. Raises OSError.
+
+        Without `force`, it only replaces such a report that this program has saved.
+        """
+        _REPORTS.write({as_path("path", path): self.report().encode()}, self._privacy, force=force)
 
     def __repr__(self) -> str:
         record = self._record
@@ -272,6 +282,6 @@ def capacity_of(
     try:
         record = capacity_report(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
         options = capacity_options(copy, record.question, wishes, on_progress)
-        return LabCapacity(record, options, lab_caveat(copy.cluster))
+        return LabCapacity(record, options, privacy_of_cluster(copy.cluster), lab_caveat(copy.cluster))
     except CapacityError as error:
         raise WrongArgumentError(str(error)) from None

@@ -10,7 +10,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.reports.health_report import health_html
 from hvgui.lab.batch.earlier_reading import add_earlier
 from hvgui.lab.health.check import check_health
@@ -20,6 +20,7 @@ from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSinc
 from hvgui.simulation.arguments import as_path, as_string
 from hvgui.simulation.errors import NotInLabError, WrongRequestError
 from hvgui.simulation.records import MAX_ROWS, as_html, as_text
+from hvgui.simulation.saving import OwnFiles
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -27,6 +28,8 @@ if TYPE_CHECKING:
 HealthWatcher = Callable[[float], object]
 """Gets the share that is done, and returns False to cancel."""
 _HEADS = ("Severity", "Finding", "Consequence")
+
+_REPORTS = OwnFiles()
 
 
 class LabHealthFinding(msgspec.Struct, frozen=True):
@@ -128,9 +131,13 @@ class LabHealth:
         """Return the report as HTML. It warns that a lab may differ from the real cluster, unless `is_as_read`."""
         return "".join(health_html(self._record, self._cluster, is_as_read=is_as_read))
 
-    def save_report(self, path: str | Path) -> None:
-        """Write the report as one HTML file. Raises OSError."""
-        write_files_atomically({as_path("path", path): self.report().encode()})
+    def save_report(self, path: str | Path, *, force: bool = False) -> None:
+        """Write the report as one HTML file. Raises OSError.
+
+        Without `force`, it only replaces such a report that this program has saved.
+        """
+        files = {as_path("path", path): self.report().encode()}
+        _REPORTS.write(files, privacy_of_cluster(self._cluster), force=force)
 
     def _rows(self) -> list[tuple[str, ...]]:
         rows: list[tuple[str, ...]] = []

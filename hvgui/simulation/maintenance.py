@@ -42,9 +42,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.saving import saved_world
-from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.reports.maintenance_report import maintenance_report
-from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.exchange.runbook.plan import Runbook
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.lab.batch.runbook import runbook_of_plan
@@ -79,12 +78,15 @@ from hvgui.simulation.arguments import (
 from hvgui.simulation.errors import WrongArgumentError
 from hvgui.simulation.health import LabHealthFinding, for_programs
 from hvgui.simulation.records import Records, as_html, as_text
+from hvgui.simulation.saving import OwnFiles, save_own_runbook
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MAX_SEEDS = 1000
 _Choice = TypeVar("_Choice", bound=enum.Enum)
+
+_REPORTS = OwnFiles()
 
 
 class MaintenanceOptions(TypedDict, total=False):
@@ -528,9 +530,13 @@ class LabMaintenancePlan:
             caveat=self.caveat,
         )
 
-    def save_report(self, path: str | Path, lab_name: str = "") -> None:
-        """Write the report as one HTML file. Raises OSError."""
-        write_files_atomically({as_path("path", path): self.report(lab_name).encode()})
+    def save_report(self, path: str | Path, lab_name: str = "", *, force: bool = False) -> None:
+        """Write the report as one HTML file. Raises OSError.
+
+        Without `force`, it only replaces such a report that this program has saved.
+        """
+        files = {as_path("path", path): self.report(lab_name).encode()}
+        _REPORTS.write(files, privacy_of_cluster(self.cluster), force=force)
 
     def runbook(self, lab_name: str = "") -> Runbook:
         """Return the steps for the real cluster, without a simulated failure. Raises LabError if it can't work."""
@@ -544,15 +550,13 @@ class LabMaintenancePlan:
         state = saved_world.snapshot(self._world)
         return runbook_of_plan(state, forecast.start_ns, requests, lab=lab_name, end_ns=forecast.end_ns)
 
-    def save_runbook(self, path: str | Path, lab_name: str = "") -> tuple[Path, Path]:
+    def save_runbook(self, path: str | Path, lab_name: str = "", *, force: bool = False) -> tuple[Path, Path]:
         """Write the script (`.ps1`) and its list of steps (`.html`), and return both. Raises LabError or OSError.
 
-        The list never replaces another page, such as the report.
+        Without `force`, they only replace a runbook that this program has saved.
         """
         path = as_path("path", path)
-        if is_another_page(steps := path.with_suffix(".html")):
-            raise LabError(f"Can't save the runbook because its list of steps would replace {steps}. Use another name.")
-        return save_runbook(self.runbook(lab_name), path)
+        return save_own_runbook(self.runbook(lab_name), path, force=force)
 
     def table(self) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
         """Return the heads and the rows of the night by node, as text."""

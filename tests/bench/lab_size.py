@@ -28,6 +28,7 @@ from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.building.samples import sample
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
@@ -45,7 +46,7 @@ def simulate_days(path: Path, name: str, days: float, an_hour: int) -> None:
     """Simulate and save the days, an hour at a time, as the engine's loop does but without pauses."""
     dice = random.Random(5)
     world = new_world(sample(name), seed=1)
-    autosave = Autosave(LabFile.create(path, name="A week", seed=1), None, time.monotonic)
+    autosave = Autosave(LabFile.create(path, name="A week", seed=1, privacy=Privacy.USUAL), None, time.monotonic)
     sink = OutboxSink(Outbox(), autosave, time.monotonic)
     autosave.save_state(world)
     for hour in range(round(days * 24)):
@@ -78,7 +79,7 @@ def store_samples(path: Path, name: str, days: int) -> None:
     world = new_world(sample(name), seed=1)
     hour = Hour()
     run.advance_to(world, 3_600 * NANOSECONDS, hour)
-    file = LabFile.create(path, name="A year", seed=1)
+    file = LabFile.create(path, name="A year", seed=1, privacy=Privacy.USUAL)
     autosave = Autosave(file, None, lambda: 0.0)
     began = time.thread_time()
     for minute in range(1, days * 1_440 + 1):

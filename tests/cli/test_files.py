@@ -10,6 +10,8 @@ import pytest
 from hvgui import cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.exchange.files.atomic_write import atomic_write
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.lab.running.session import Session
 from hvgui.shipped import shipped_file
 
@@ -64,7 +66,7 @@ def test_failure_halfway_leaves_nothing_behind(tmp_path: Path) -> None:
     out.write_text("before")
 
     def fail_half_way() -> None:
-        with atomic_write(out) as beside:
+        with atomic_write(out, Privacy.USUAL, any_file) as beside:
             beside.write_text("half")
             raise ValueError("half way")
 

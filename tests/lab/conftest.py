@@ -15,6 +15,7 @@ from hvgui.cluster.records.vm_settings import MemoryRegion, WritePattern
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.locking import LabLock
@@ -91,7 +92,7 @@ def bench(tmp_path: Path, record: ClusterRecord) -> Iterator[Callable[..., Bench
     ) -> Bench:
         clock = HandClock(reading)
         world = world if world is not None else new_world(cluster, seed=7)
-        file = LabFile.create(path, name="Lab", seed=7) if path is not None else None
+        file = LabFile.create(path, name="Lab", seed=7, privacy=Privacy.USUAL) if path is not None else None
         autosave = Autosave(file, LabLock.taken(path) if path is not None else None, clock)
         if file is not None:
             assert autosave.save_state(world)

@@ -11,6 +11,7 @@ from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
 from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.messages.errors import LabError
 
@@ -93,7 +94,8 @@ def run_capacity(options: argparse.Namespace) -> int:
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if options.html is not None:
-        write_outputs({options.html: capacity.report().encode()})
+        privacy = privacy_of_cluster(lab.world.cluster)
+        write_outputs({options.html: capacity.report().encode()}, privacy, overwrite=options.force)
     if options.json:
         node_failure = capacity.node_failure and capacity.node_failure.for_programs()
         answer = {key: getattr(capacity, key) for key in _KEYS}

@@ -9,7 +9,7 @@ import textwrap
 from pathlib import Path
 
 from hvgui.cli.commands.inventory import report_lines
-from hvgui.cli.files import check_outputs
+from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -25,8 +25,8 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.values.units import parse_duration
 from hvgui.exchange.building.sample_catalog import save_inherited_inventories
-from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import KeptFileError, if_forced
 from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX, is_recording
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, read_key, write_key
 from hvgui.exchange.inventory.collector import (
@@ -139,11 +139,12 @@ def run_collect(options: argparse.Namespace) -> int:
                 options.cluster, Path(folder) / "inventory.json", collector_options
             )
             content = _anonymize(collected, path, options.key) if options.anonymize else collected.read_bytes()
-            with atomic_write(path, Privacy.USUAL if options.anonymize else Privacy.PRIVATE) as temporary:
-                temporary.write_bytes(content)
+        write_outputs({path: content}, Privacy.USUAL if options.anonymize else Privacy.PRIVATE, overwrite=options.force)
         imported = import_inventory(path)
     except InventoryError as error:
         raise BadInputError(str(error)) from None
+    except KeptFileError as error:
+        raise BadInputError(f"Can't write {error.filename} because {error.strerror}.") from None
     except OSError as error:
         raise BadInputError(f"{path} can't be written: {(error.strerror or str(error)).lower()}.") from None
     print_lines(report_lines(imported.record, imported.findings))
@@ -167,7 +168,11 @@ def _anonymize_recording(options: argparse.Namespace) -> int:
     try:
         with progress(f"Anonymizing {options.collected.name}") as bar:
             notice = anonymize_recording(
-                options.collected, path, lambda share: bar.reached(share, 1.0, "replacing names"), key_path
+                options.collected,
+                path,
+                lambda share: bar.reached(share, 1.0, "replacing names"),
+                key_path,
+                if_forced(options.force),
             )
     except RecordingError as error:
         raise BadInputError(str(error)) from None

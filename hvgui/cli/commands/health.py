@@ -21,6 +21,7 @@ from hvgui.cli.terminal import (
 )
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.knowledge.source_table import source_counts
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, is_json_table, kind_of
 from hvgui.lab.messages.errors import LabError
@@ -93,7 +94,8 @@ def run_health(options: argparse.Namespace) -> int:
         raise BadInputError(str(error)) from None
     if options.html is not None:
         is_as_read = checked.is_file() and kind_of(checked) not in (FileKind.LAB, FileKind.SCENARIO)
-        write_outputs({options.html: health.report(is_as_read=is_as_read).encode()})
+        report = health.report(is_as_read=is_as_read)
+        write_outputs({options.html: report.encode()}, privacy_of_cluster(cluster), overwrite=options.force)
     if options.json:
         print_json(_for_programs(health, cluster))
     else:

@@ -113,7 +113,7 @@ def _print_incidents(options: argparse.Namespace) -> int:
         print_error(history.about_damage)
     if options.html is not None:
         report = incidents_html(history.happened, history.cluster_name, history.clock, is_practice=history.is_practice)
-        write_outputs({options.html: "".join(report).encode()})
+        write_outputs({options.html: "".join(report).encode()}, history.privacy, overwrite=options.force)
     if options.json:
         print_json(_for_programs(history))
         return SUCCESS

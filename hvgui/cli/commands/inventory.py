@@ -14,7 +14,7 @@ from hvgui.cli.commands.sizing import (
     summary_lines,
     table_options,
 )
-from hvgui.cli.files import check_output, record_with_readings, write_lab
+from hvgui.cli.files import check_outputs, record_with_readings, write_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
     SUCCESS,
@@ -75,7 +75,7 @@ def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
 def run_inventory(options: argparse.Namespace) -> int:
     """Read the inventory, write the lab and print what was found."""
     path = options.lab
-    check_output(path, overwrite=options.force)
+    check_outputs([path], (options.file,), overwrite=options.force)
     given = table_options(options)
     is_list = bool(given) and is_json_list_of_vms(options.file, has_any_keys=bool(options.columns))
     if is_list or (kind_of(options.file) is not FileKind.RECORDING and _file_kind(options.file) in _TABLES):
@@ -99,7 +99,7 @@ def run_inventory(options: argparse.Namespace) -> int:
         except ValueError as error:
             raise BadInputError(f"Can't compare with {options.since} because {error}.") from None
         record_to_save = with_lab_settings(record, lab)
-    write_lab(record_to_save, path, seed=1, name=record.name)
+    write_lab(record_to_save, path, seed=1, name=record.name, overwrite=options.force)
     if options.json:
         result = _result_json(path, record, imported.findings, assess(Cluster(record)))
         if compared is not None:
@@ -129,7 +129,7 @@ def _file_kind(file: Path) -> FileKind:
 def _plan_for_table(options: argparse.Namespace, path: Path) -> int:
     plan = planned_lab(options)
     record = plan.lab.record
-    write_lab(record, path, seed=1, name=record.name)
+    write_lab(record, path, seed=1, name=record.name, overwrite=options.force)
     if options.json:
         assessment = plan.sizing.applied_to(assess(Cluster(record)))
         result = _result_json(path, record, plan.lab.findings, assessment)

@@ -36,6 +36,7 @@ from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceForecast, St
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.rules.measurements.patch_times import USUAL_RESTART_SECONDS
 from hvgui.cluster.values.units import in_seconds, one_line
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.runbook_report import runbook_files
 from hvgui.lab.maintenance.choices import USUAL_START
@@ -229,7 +230,7 @@ def run_maintenance(options: argparse.Namespace) -> int:
             refusal = str(error)
     if options.html is not None:
         files[options.html] = plan.report(name).encode()
-    write_outputs(files)
+    write_outputs(files, privacy_of_cluster(plan.cluster), overwrite=options.force)
 
     if options.json:
         print_json(_json_value(plan) | {"caveat": plan.caveat, "files": [str(path) for path in files]})

@@ -184,7 +184,7 @@ def run_new(options: argparse.Namespace) -> int:
     except ValueError as error:
         text = str(error)
         raise BadInputError(text if text.endswith(".") else f"{text}.") from None
-    write_lab(record, options.lab, seed=plan.seed, name=plan.cluster)
+    write_lab(record, options.lab, seed=plan.seed, name=plan.cluster, overwrite=options.force)
     volumes = f"{len(record.volumes):,} Cluster Shared Volume{'' if len(record.volumes) == 1 else 's'}"
     vms = f"{len(record.vms):,} virtual machine{'' if len(record.vms) == 1 else 's'}"
     print_line(

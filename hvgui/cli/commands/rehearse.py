@@ -13,7 +13,7 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from hvgui.cli.files import check_output, print_scenario_notes
+from hvgui.cli.files import check_outputs, print_scenario_notes
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -34,6 +34,7 @@ from hvgui.cluster.results.time_range import format_time_range
 from hvgui.cluster.rules.knowledge.clients import counts_clients, reported_connections
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_clock, format_seconds, in_seconds, nanoseconds
+from hvgui.exchange.files.replacing import Replaceable, if_forced
 from hvgui.lab.batch.rehearsal import Rehearsal
 from hvgui.lab.batch.rehearsal import rehearse as run_rehearsal
 from hvgui.lab.batch.request_outcome import DONE, REFUSED, UNFINISHED, RequestOutcome, vm_locations_text
@@ -139,7 +140,7 @@ def run_rehearse(options: argparse.Namespace) -> int:
     if options.lab is not None and options.each_platform:
         raise BadInputError("--lab can't be used with --each-platform. Select one platform with --platform.")
     if options.lab is not None:
-        check_output(options.lab, overwrite=options.force)
+        check_outputs([options.lab], (options.file,), overwrite=options.force)
     started = time.perf_counter()
     try:
         if options.each_platform:
@@ -149,7 +150,10 @@ def run_rehearse(options: argparse.Namespace) -> int:
     except (ScenarioError, ValueError) as error:
         raise BadInputError(str(error)) from None
     print_scenario_notes(scenario)
-    rehearsal = _run(scenario, None) if options.lab is None else _run_and_save(scenario, options.lab)
+    if options.lab is None:
+        rehearsal = _run(scenario, None)
+    else:
+        rehearsal = _run_and_save(scenario, options.lab, if_forced(options.force))
     if options.json:
         print_json(_json_value(rehearsal, time.perf_counter() - started))
     else:
@@ -184,9 +188,9 @@ def _scenario_path(path: Path) -> Path:
     return shipped[str(path)]
 
 
-def _run_and_save(scenario: Scenario, lab: Path) -> Rehearsal:
+def _run_and_save(scenario: Scenario, lab: Path, replaceable: Replaceable) -> Rehearsal:
     try:
-        with atomic_lab_write(lab) as temporary:
+        with atomic_lab_write(lab, replaceable) as temporary:
             return _run(scenario, temporary)
     except LabError as error:
         raise BadInputError(str(error)) from None

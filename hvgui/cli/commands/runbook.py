@@ -141,7 +141,7 @@ def run_runbook(options: argparse.Namespace) -> int:
         source_file = options.file if uses_runbook else options.compare[0]
         raise BadInputError(f"{source_file} doesn't contain this step. To list all steps, leave out --steps.")
     if script is not None and runbook is not None:
-        write_outputs(runbook_files(runbook, script))
+        write_outputs(runbook_files(runbook, script), runbook.privacy, overwrite=options.force)
     if runbook is not None and uses_runbook:
         for warning in runbook.missing_steps:
             print_error(warning)

@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.caveat import caveat_lines
-from hvgui.cli.files import check_output, write_report
+from hvgui.cli.files import check_outputs, write_report
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -29,6 +29,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import list_names
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.validation_report import validation_html_pieces
 from hvgui.lab.batch.cluster_source import load_cluster
@@ -89,7 +90,7 @@ def add_validate_arguments(parser: argparse.ArgumentParser) -> None:
 def run_validate(options: argparse.Namespace) -> int:
     """Run the tests. Returns 1 if one failed, and with `--strict` if one may have. Raises BadInputError."""
     if options.html is not None:
-        check_output(options.html, overwrite=options.force)
+        check_outputs([options.html], (Path(options.validated),), overwrite=options.force)
     try:
         tests = chosen_tests(options.tests) if options.tests else ALL_TESTS
         source = load_cluster(options.validated)
@@ -101,7 +102,8 @@ def run_validate(options: argparse.Namespace) -> int:
         report = validate(source.cluster, plan, _TerminalProgress(bar, len(tests)), world=source.world)
     caveat = lab_caveat(source.cluster)
     if options.html is not None:
-        write_report(options.html, validation_html_pieces(report, caveat))
+        privacy = privacy_of_cluster(source.cluster)
+        write_report(options.html, validation_html_pieces(report, caveat), privacy, overwrite=options.force)
     if options.json:
         print_json(
             {

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.caveat import caveat_lines, stand_in_lines
-from hvgui.cli.files import check_output, write_report
+from hvgui.cli.files import check_outputs, write_report
 from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
@@ -29,6 +29,7 @@ from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome, Wha
 from hvgui.cluster.rules.knowledge.clients import counts_clients, reported_connections
 from hvgui.cluster.rules.storage.pool_health import pool_volume_name
 from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.what_if_report import case_title, fate_sentences, pair_matrix, pool_sentences, what_if_html
 from hvgui.lab.health.lab_caveat import lab_caveat
@@ -109,7 +110,7 @@ def _parse_workers(text: str) -> int:
 def run_what_if(options: argparse.Namespace) -> int:
     """Run all cases. Returns 1 with `--strict` if the cluster can't sustain a failure. Raises BadInputError."""
     if options.html is not None:
-        check_output(options.html, overwrite=options.force)
+        check_outputs([options.html], (Path(options.named),), overwrite=options.force)
     try:
         lab = load_lab(options.named)
         report = _analyze(options, lab)
@@ -118,7 +119,8 @@ def run_what_if(options: argparse.Namespace) -> int:
     cluster = lab.world.cluster
     caveat = lab_caveat(cluster)
     if options.html is not None:
-        write_report(options.html, what_if_html(report, cluster, caveat))
+        privacy = privacy_of_cluster(cluster)
+        write_report(options.html, what_if_html(report, cluster, caveat), privacy, overwrite=options.force)
     if options.json:
         print_json(_json_value(report, cluster) | {"caveat": caveat})
     else:

@@ -26,6 +26,8 @@ from hvgui.cluster.rules.versions import version_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import is_device_name
 from hvgui.exchange.export.configuration import ConfigurationContext, encode_exported_vm, exported_vm, file_key
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.vhd_format import BLOCK_BYTES, MAX_BYTES, SECTOR_BYTES
 from hvgui.requests.checks.vms.incoming_vm import USUAL_DISK_FOLDER
@@ -74,6 +76,7 @@ class ExportPlan(msgspec.Struct, frozen=True):
     """Total apparent size of the files."""
     written_bytes: int
     """Bytes that are actually written. The rest are holes."""
+    privacy: Privacy
 
     @property
     def configuration_name(self) -> str:
@@ -121,6 +124,7 @@ def plan_export(
     return ExportPlan(
         vm=vm,
         folder=safe_file_name(vm.name),
+        privacy=privacy_of_cluster(cluster),
         disks=disks,
         around=ConfigurationContext(
             places=places,

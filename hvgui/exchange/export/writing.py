@@ -40,6 +40,7 @@ from hvgui.exchange.export.plan import (
 from hvgui.exchange.files import sparse_files
 from hvgui.exchange.files.atomic_write import sync, sync_folder
 from hvgui.exchange.files.file_lock import FileLock
+from hvgui.exchange.files.permissions import Privacy, create_empty, restrict
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import Image, open_image
 from hvgui.exchange.vhd.vhd_format import BLOCK_BYTES, VhdType
@@ -72,6 +73,7 @@ def export_vm(plan: ExportPlan, into: Path, *, watch: Watch = ignore_progress) -
         _check_target(into, target)
         remove_abandoned_exports(into)
         with draft_folder(target) as draft:
+            restrict(draft, plan.privacy)
             _check_free_space(plan, into)
             _write_files(plan, draft, watch)
     except OSError as error:
@@ -166,7 +168,7 @@ def _write_disk_file(
     if kind is VhdType.DIFFERENCING and parent is None:
         kind = VhdType.DYNAMIC  # the lab doesn't have its parent, so it is written as a standalone disk
     identity = disk_id(disk_mark(planned.disk, plan.vm.guid), None if parent is None else parent.unique_id)
-    with new_file(path) as file:
+    with new_file(path, plan.privacy) as file:
         sparse_files.make_sparse(file)
         writer = _writer(file, path, kind, size_in_whole_sectors(planned.disk), identity, parent)
         for number, (offset, data) in enumerate(block_contents(planned.disk, identity)):
@@ -204,15 +206,16 @@ def _write_machine(plan: ExportPlan, folder: Path) -> None:
 
 def _write_state(plan: ExportPlan, folder: Path, name: str, raw: bytes, memory_bytes: int, mark: str) -> None:
     """Write a configuration and, if there are any, the saved memory and the device state next to it."""
-    _write(folder / f"{name}.xml", raw)
+    _write(folder / f"{name}.xml", plan.privacy, raw)
     if memory_bytes and not plan.configuration_only:
         (folder / name).mkdir()
-        _write(folder / name / f"{name}.vsv", f"saved memory of {mark}".encode(), memory_bytes)
-        _write(folder / name / f"{name}.bin", f"device state of {mark}".encode())
+        _write(folder / name / f"{name}.vsv", plan.privacy, f"saved memory of {mark}".encode(), memory_bytes)
+        _write(folder / name / f"{name}.bin", plan.privacy, f"device state of {mark}".encode())
 
 
-def _write(path: Path, raw: bytes, size_bytes: int | None = None) -> None:
-    with path.open("xb") as file:
+def _write(path: Path, privacy: Privacy, raw: bytes, size_bytes: int | None = None) -> None:
+    create_empty(path, privacy)
+    with path.open("r+b") as file:
         file.write(raw)
         if size_bytes is not None:
             sparse_files.make_sparse(file)

@@ -3,6 +3,8 @@
 A file is written as a hidden draft next to its destination. The writer holds a lock, which the system releases when the
 process ends. The next writer in that folder can therefore recognize drafts left by a killed process, and removes them.
 
+A caller always states the `Privacy` of its source. It only replaces a file if it says which (`replacing.py`).
+
 On macOS, `fsync` hands the data to the drive, which may keep it in its cache for a while; `F_FULLFSYNC` asks the drive
 to write it, too. File systems that don't support `F_FULLFSYNC` (most network drives) get the plain `fsync`.
 """
@@ -10,7 +12,6 @@ to write it, too. File systems that don't support `F_FULLFSYNC` (most network dr
 from __future__ import annotations
 
 import contextlib
-import errno
 import os
 import re
 import secrets
@@ -21,7 +22,8 @@ from pathlib import Path
 
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.files.file_status import path_exists, real_path
-from hvgui.exchange.files.permissions import Privacy, copy_permissions, restrict
+from hvgui.exchange.files.permissions import Privacy, copy_permissions, create_empty
+from hvgui.exchange.files.replacing import KeptFileError, Replaceable, check_replaceable, no_file
 
 _LOCK = re.compile(r"(\..+\.[0-9a-f]{8}\.part)-writing")
 _NAME_BYTES = 120
@@ -44,38 +46,48 @@ def temporary_path_beside(path: Path) -> Iterator[Path]:
 
 
 @contextlib.contextmanager
-def atomic_write(path: Path, privacy: Privacy = Privacy.USUAL) -> Iterator[Path]:
+def atomic_write(path: Path, privacy: Privacy, replaceable: Replaceable = no_file) -> Iterator[Path]:
     """Provide an empty file to write to. It only replaces `path` if everything was written. Raises OSError."""
-    with empty_draft(path, privacy) as draft:
+    with empty_draft(path, privacy, replaceable) as draft:
         yield draft
-        replace_file(draft, path, privacy)
+        replace_file(draft, path, replaceable, keeps_permissions=privacy is not Privacy.SECRET)
 
 
 @contextlib.contextmanager
-def empty_draft(path: Path, privacy: Privacy = Privacy.USUAL) -> Iterator[Path]:
+def empty_draft(path: Path, privacy: Privacy, replaceable: Replaceable) -> Iterator[Path]:
     """Provide an empty file for `replace_file`, which nobody can read who may not read the result. Raises OSError."""
+    check_replaceable(path, replaceable)
     target = real_path(path)
     with temporary_path_beside(target) as draft:
-        is_open_to_others = privacy is Privacy.USUAL and not path_exists(target)
-        draft.touch(0o666 if is_open_to_others else 0o600, exist_ok=False)
-        restrict(draft, privacy)
+        # The file that it replaces may be private, and only passes on its permissions at the end.
+        is_private_for_now = privacy is Privacy.USUAL and path_exists(target)
+        create_empty(draft, Privacy.PRIVATE if is_private_for_now else privacy)
         yield draft
 
 
-def replace_file(draft: Path, path: Path, privacy: Privacy = Privacy.USUAL, *, keep_as: Path | None = None) -> None:
+def replace_file(
+    draft: Path, path: Path, replaceable: Replaceable, *, keeps_permissions: bool = True, keep_as: Path | None = None
+) -> None:
     """Put a finished draft in the place of a file, or create that file. Every file of a user is replaced here.
 
-    The file keeps its permissions, and a symbolic link stays one, so the draft has to be beside the real file. At every
-    moment, the name has either the old content or the new one. The old file stays under the unused name `keep_as`.
-    Raises OSError, and has changed nothing then.
+    A symbolic link stays one, so the draft has to be beside the real file. At every moment, the name has either the old
+    content or the new one. The old file stays under the unused name `keep_as`. Raises OSError, and has changed nothing
+    then.
     """
     target = real_path(path)
-    is_there = path_exists(target)
-    if is_there and not target.is_file() and not target.is_dir():
-        raise OSError(errno.EINVAL, "It isn't a regular file", str(path))
     sync_file(draft)
-    if is_there and target.is_file() and privacy is not Privacy.SECRET:
-        copy_permissions(target, draft)
+    # Only now, because writing a large draft to the disk leaves others time to create, change or protect the file.
+    check_replaceable(path, replaceable)
+    if replaceable is no_file:
+        _give_unused_name(draft, target)
+    else:
+        if keeps_permissions and path_exists(target):
+            copy_permissions(target, draft)
+        _take_name(draft, target, keep_as)
+    _sync_folder_if_readable(target.parent)
+
+
+def _take_name(draft: Path, target: Path, keep_as: Path | None) -> None:
     if keep_as is not None:
         _give_second_name(target, keep_as)
     try:
@@ -84,7 +96,18 @@ def replace_file(draft: Path, path: Path, privacy: Privacy = Privacy.USUAL, *, k
         if keep_as is not None:
             keep_as.unlink()
         raise
-    _sync_folder_if_readable(target.parent)
+
+
+def _give_unused_name(draft: Path, path: Path) -> None:
+    """Rename a draft, but fail if another program has just taken the name. On POSIX, only a link does that."""
+    try:
+        os.link(draft, path)
+    except FileExistsError:
+        raise
+    except OSError:  # a file system without links
+        draft.rename(path)
+    else:
+        _remove(draft)
 
 
 def _give_second_name(path: Path, name: Path) -> None:
@@ -105,27 +128,35 @@ def _sync_folder_if_readable(folder: Path) -> None:
         sync_folder(folder)
 
 
-def write_files_atomically(files: Mapping[Path, bytes], privacy: Privacy = Privacy.USUAL) -> None:
+def write_files_atomically(files: Mapping[Path, bytes], privacy: Privacy, replaceable: Replaceable = no_file) -> None:
     """Write files that belong together. None is replaced before all are written. Raises OSError that names the file."""
     with contextlib.ExitStack() as stack:
         drafts = {}
         for path, content in files.items():
             try:
-                drafts[path] = stack.enter_context(empty_draft(path, privacy))
+                drafts[path] = stack.enter_context(empty_draft(path, privacy, replaceable))
                 drafts[path].write_bytes(content)
+            except KeptFileError:
+                raise
             except OSError as error:
                 raise OSError(error.errno, error.strerror or str(error), str(path)) from error
         for path, draft in drafts.items():
-            replace_file(draft, path, privacy)
+            replace_file(draft, path, replaceable, keeps_permissions=privacy is not Privacy.SECRET)
 
 
-def write_text_atomically(pieces: Iterable[str], path: Path, yield_control: Callable[[], None] = lambda: None) -> None:
+def write_text_atomically(
+    pieces: Iterable[str],
+    path: Path,
+    privacy: Privacy,
+    replaceable: Replaceable = no_file,
+    yield_control: Callable[[], None] = lambda: None,
+) -> None:
     """Write a text file, creating its folder.
 
     `yield_control` is called between the chunks, as there may be many. Raises OSError.
     """
     path.parent.mkdir(parents=True, exist_ok=True)
-    with atomic_write(path) as draft, draft.open("w", encoding="utf-8") as file:
+    with atomic_write(path, privacy, replaceable) as draft, draft.open("w", encoding="utf-8") as file:
         for piece in pieces:
             file.write(piece)
             yield_control()

@@ -21,6 +21,8 @@ from pathlib import Path
 import msgspec
 
 from hvgui.exchange.files.atomic_write import atomic_write
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import Replaceable, no_file
 
 _SEPARATORS = ";\t|,"
 """The comma comes last, because it also occurs in titles and numbers."""
@@ -193,9 +195,9 @@ def _is_grouped(text: str, sign: str) -> bool:
     return len(groups) > 1 and 1 <= len(groups[0]) <= 3 and all(len(group) == 3 for group in groups[1:])
 
 
-def write_csv(path: Path, rows: Iterable[Sequence[str]]) -> None:
+def write_csv(path: Path, rows: Iterable[Sequence[str]], privacy: Privacy, replaceable: Replaceable = no_file) -> None:
     """Write a CSV file: the headings first, then the rows. Raises OSError."""
-    with atomic_write(path) as draft, draft.open("w", newline="", encoding="utf-8-sig") as file:
+    with atomic_write(path, privacy, replaceable) as draft, draft.open("w", newline="", encoding="utf-8-sig") as file:
         csv.writer(file).writerows([escape_formula(cell) for cell in row] for row in rows)
 
 

@@ -27,20 +27,26 @@ class Privacy(enum.Enum):
 
 
 def restrict(path: Path, privacy: Privacy) -> None:
-    """Keep a file from other users, as far as its file system has permissions. Raises OSError."""
+    """Keep a file or a folder from other users, as far as its file system has permissions. Raises OSError."""
     if privacy is Privacy.USUAL:
         return
     if sys.platform != "win32":
         with contextlib.suppress(PermissionError):  # FAT has no modes.
-            path.chmod(_OWNER_ONLY)
+            path.chmod(stat.S_IRWXU if path.is_dir() else _OWNER_ONLY)
     elif privacy is Privacy.SECRET:
         access_lists.allow_only_owner(path)
+
+
+def create_empty(path: Path, privacy: Privacy) -> None:
+    """Create an empty file that has its privacy from the start. Raises OSError, also if it exists."""
+    path.touch(0o666 if privacy is Privacy.USUAL else _OWNER_ONLY, exist_ok=False)
+    restrict(path, privacy)
 
 
 def create_private(path: Path) -> None:
     """Create an empty file for the data of a real cluster, unless it exists. Raises OSError."""
     with contextlib.suppress(FileExistsError):
-        path.touch(_OWNER_ONLY, exist_ok=False)
+        create_empty(path, Privacy.PRIVATE)
 
 
 def create_like(original: Path, copy: Path) -> None:

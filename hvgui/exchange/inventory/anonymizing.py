@@ -32,6 +32,7 @@ from hvgui.cluster.values.error_causes import ROW_OF_KEY
 from hvgui.cluster.values.windows_paths import plain_path
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import (
@@ -842,6 +843,6 @@ def read_key(path: Path) -> NameKey:
 
 
 def write_key(key: NameKey, path: Path) -> None:
-    """Save a key so that only its owner can read it. Raises OSError."""
+    """Save a key so that only its owner can read it. It must extend the one at that path. Raises OSError."""
     content = msgspec.json.format(msgspec.json.encode(key), indent=1)
-    write_files_atomically({path: content}, Privacy.SECRET)
+    write_files_atomically({path: content}, Privacy.SECRET, any_file)

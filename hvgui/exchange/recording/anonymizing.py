@@ -19,6 +19,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.files.atomic_write import atomic_write
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import Replaceable, no_file
 from hvgui.exchange.inventory.anonymizing import (
     REMOVED_MESSAGE,
     NameKey,
@@ -60,7 +62,11 @@ _PROGRESS_RANGES = {RowKind.FULL_READING: (0.0, 0.6), RowKind.READING: (0.6, 0.3
 
 
 def anonymize_recording(
-    source: Path, target: Path, on_progress: Callable[[float], None] = lambda _share: None, key_path: Path | None = None
+    source: Path,
+    target: Path,
+    on_progress: Callable[[float], None] = lambda _share: None,
+    key_path: Path | None = None,
+    replaceable: Replaceable = no_file,
 ) -> str:
     """Write a recording with its names replaced, and return sentences on damaged parts that were left out.
 
@@ -75,7 +81,7 @@ def anonymize_recording(
             recording = Recording(rows)
             key = read_key(key_path) if key_path.exists() else None
             texts = _TextReplacer(_initial_replacements(recording, key))
-            with atomic_write(target) as draft:
+            with atomic_write(target, Privacy.USUAL, replaceable) as draft:
                 new_rows = _anonymized_rows(recording, rows, texts)
                 write_recording(draft, _with_progress(new_rows, recording, on_progress))
                 # The key is written first, so that it can't be missing.

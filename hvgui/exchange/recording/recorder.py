@@ -14,6 +14,7 @@ from hvgui.cluster.values.units import MIB
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.files.file_status import real_path
 from hvgui.exchange.files.permissions import create_private
+from hvgui.exchange.files.replacing import is_write_protected
 from hvgui.exchange.files.sqlite_files import is_busy
 from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.condensing import LONG_GAP_MS, MAX_BYTES, condense, is_too_large, make_room
@@ -97,6 +98,7 @@ class RecordingWriter:
             on_failure.callback(lock.release)
             try:
                 create_private(real_path(path))
+                lock.share_like(path)
                 notice = _prepare(path, origin, identity)
                 connection = connect(path, may_create=True, busy_seconds=_BUSY_SECONDS)
                 on_failure.callback(connection.close)
@@ -282,7 +284,9 @@ def _acquire_lock(path: Path) -> FileLock:
     lock_path = real.with_name(f"{real.name}-lock") if real.name else real
     if os.path.isdir(real):  # noqa: PTH112  it never raises
         reason = "it's a folder. Enter the name of a file"
-    elif (lock := FileLock.taken(lock_path)) is not None:
+    elif is_write_protected(real):
+        reason = "it's write-protected. Use another file"
+    elif (lock := FileLock.guarding(real, lock_path)) is not None:
         return lock
     elif os.path.lexists(lock_path):
         reason = "another hvgui is recording to it. Stop that one, or use another file"
@@ -306,9 +310,8 @@ def _prepare(path: Path, origin: ReadingOrigin, identity: ClusterIdentity | None
         rows.check_pages()
         if not rows.is_salvaged and rows.tables == frozenset(RowKind) and rows.version == VERSION:
             return ""
-        if os.access(path, os.W_OK):
-            with contextlib.suppress(PermissionError):
-                return rewrite(rows)
+        with contextlib.suppress(PermissionError):
+            return rewrite(rows)
     raise RecordingError(
         f"Can't record to {path} because it has to be converted or repaired, and can't be replaced. "
         "Close it in other programs, and check its permissions."

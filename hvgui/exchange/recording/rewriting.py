@@ -13,6 +13,7 @@ from pathlib import Path
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.files.file_status import real_path
 from hvgui.exchange.files.permissions import Privacy, copy_permissions
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.redundant_rows import insert_with_spare
 from hvgui.exchange.recording.row_reader import RecordedRows
@@ -44,7 +45,7 @@ def rewrite(rows: RecordedRows) -> str:
     recording = Recording(rows)
     about_loads = recording.about_old_loads
     with contextlib.ExitStack() as on_failure:
-        with atomic_write(path) as draft:
+        with atomic_write(path, Privacy.PRIVATE, any_file) as draft:
             write_recording(draft, _readable_rows(recording, rows))
             rows.close()
             if rows.is_salvaged:

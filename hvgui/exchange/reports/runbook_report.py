@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.file_status import path_exists
+from hvgui.exchange.files.replacing import Replaceable
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import (
@@ -31,11 +32,11 @@ def runbook_files(runbook: Runbook, script: Path) -> dict[Path, bytes]:
     return {script: script_text.encode(), script.with_suffix(".html"): report_text.encode()}
 
 
-def save_runbook(runbook: Runbook, path: Path) -> tuple[Path, Path]:
+def save_runbook(runbook: Runbook, path: Path, replaceable: Replaceable) -> tuple[Path, Path]:
     """Write the script (`.ps1`) and its report (`.html`), both or neither, and return their paths. Raises OSError."""
     files = runbook_files(runbook, path.with_suffix(".ps1"))
     script, report = files
-    write_files_atomically(files)
+    write_files_atomically(files, runbook.privacy, replaceable)
     return script, report
 
 

@@ -21,6 +21,7 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.requests.core.powershell import LITERAL_OR_COMMENT, commands_of
 
 FINAL_TITLE = "Check the final state"
@@ -324,6 +325,8 @@ class Runbook(msgspec.Struct, frozen=True):
     """Whether that host has Windows 10 or 11."""
     early_end: str = ""
     """The entry of `left_out` that says why the runbook ends before the rehearsal did. Empty: there is none."""
+    privacy: Privacy = Privacy.PRIVATE
+    """Who may read its files."""
 
     @property
     def is_standalone(self) -> bool:

@@ -11,6 +11,7 @@ from pathlib import Path
 import msgspec
 import numpy as np
 
+from hvgui.exchange.vhd.disks_in_use import refuse_if_locked
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import Image, open_image, open_without_parents
 from hvgui.exchange.vhd.old_files import name_for_old_file
@@ -39,6 +40,7 @@ def convert(
     """
     if kind is VhdType.DIFFERENCING:
         raise VhdError("a disk can only be converted to a fixed or a dynamic disk")
+    refuse_if_locked(source)
     with open_image(source) as image:
         _refuse_target_in_chain(image, target)
         return write_new_disk(
@@ -100,7 +102,7 @@ def merge(path: Path, target: Path | None = None, *, watch: Watch = ignore_progr
     if target is not None:
         return Merged(target, convert(path, target, VhdType.DYNAMIC, watch=watch, overwrite=overwrite))
     kept = name_for_old_file(parent_path, "merge")
-    with replacement_of(parent_path, kept) as file, open_image(path) as image:
+    with replacement_of(parent_path, kept, merged=path) as file, open_image(path) as image:
         parent = image.chain[1]
         writer = same_disk_writer(file, parent, merged=image)
         if parent.parent is not None:

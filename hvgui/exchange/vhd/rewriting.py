@@ -11,7 +11,9 @@ from typing import BinaryIO
 from msgspec.structs import replace
 
 from hvgui.exchange.files import sparse_files
+from hvgui.exchange.files.permissions import privacy_of
 from hvgui.exchange.vhd import vhdx_format
+from hvgui.exchange.vhd.disks_in_use import while_unused
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import Image, VhdImage, VhdxImage, open_without_parents
 from hvgui.exchange.vhd.old_files import refuse_hard_links
@@ -30,11 +32,15 @@ from hvgui.exchange.vhd.writing import (
 
 
 @contextmanager
-def replacement_of(path: Path, keep_as: Path | None = None) -> Iterator[BinaryIO]:
-    """Provide the file that will replace a disk. Windows needs the disk closed by the end. Raises VhdError."""
+def replacement_of(path: Path, keep_as: Path | None = None, *, merged: Path | None = None) -> Iterator[BinaryIO]:
+    """Provide the file that will replace a disk. Windows needs the disk closed by the end. Raises VhdError.
+
+    No other program may use the disk until then, or the child that is `merged` into it.
+    """
+    replaceable = while_unused(path) if merged is None else while_unused(path, merged)
     with open_without_parents(path) as image:
         allocation = _allocation_of(image)
-    with new_file(path, overwrite=True, keep_as=keep_as, allocation=allocation) as file:
+    with new_file(path, privacy_of(path), replaceable, keep_as=keep_as, allocation=allocation) as file:
         refuse_hard_links(path)
         yield file
 

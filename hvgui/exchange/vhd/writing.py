@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import os
 import shutil
 import sys
 import uuid
@@ -18,12 +17,14 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.files import sparse_files
-from hvgui.exchange.files.atomic_write import empty_draft, replace_file, sync
+from hvgui.exchange.files.atomic_write import empty_draft, replace_file
 from hvgui.exchange.files.file_status import real_path
 from hvgui.exchange.files.permissions import Privacy, privacy_of
+from hvgui.exchange.files.replacing import KeptFileError, Replaceable, no_file
 from hvgui.exchange.files.sparse_files import fill_holes, make_sparse, set_length
 from hvgui.exchange.vhd import vhd_format, vhdx_format
 from hvgui.exchange.vhd.children import may_be_parent
+from hvgui.exchange.vhd.disks_in_use import while_unused
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import Image, VhdImage, VhdxImage, open_image
 from hvgui.exchange.vhd.old_files import name_for_old_file
@@ -145,48 +146,30 @@ class SparseWriter:
 @contextmanager
 def new_file(
     path: Path,
+    privacy: Privacy,
+    replaceable: Replaceable = no_file,
     *,
-    overwrite: bool = False,
     keep_as: Path | None = None,
     allocation: Allocation = Allocation.USUAL,
-    privacy: Privacy = Privacy.USUAL,
 ) -> Iterator[BinaryIO]:
     """Provide a temporary file next to `path`, which takes its place on success and is deleted otherwise.
 
-    The file that it replaces stays as `keep_as`. Raises VhdError if the path exists (unless `overwrite` is set) or no
-    file can be created in the folder.
+    The file that it replaces stays as `keep_as`. Raises VhdError if a file at the path has to stay, or no file can be
+    created in the folder.
     """
-    if path.exists() and not overwrite:
-        raise VhdError(f"{path} already exists")
     try:
-        with empty_draft(path, privacy) as draft:
+        with empty_draft(path, privacy, replaceable) as draft:
             with draft.open("r+b") as file:
                 if allocation is Allocation.SPARSE:
                     make_sparse(file)
                 yield file
                 if allocation is Allocation.FULL:
                     fill_holes(file)
-                file.flush()
-                sync(file.fileno())
-            if overwrite:
-                replace_file(draft, path, keep_as=keep_as)
-            else:
-                _give_unused_name(draft, real_path(path))
+            replace_file(draft, path, replaceable, keep_as=keep_as)
+    except KeptFileError as error:
+        raise VhdError(f"can't write {path} because {error.strerror}") from None
     except OSError as error:
         raise VhdError(f"can't write {path}: {(error.strerror or str(error)).lower()}") from None
-
-
-def _give_unused_name(draft: Path, path: Path) -> None:
-    try:
-        os.link(draft, path)
-    except FileExistsError:
-        raise
-    except OSError:  # a file system without links
-        if path.exists():
-            raise FileExistsError(17, "another program created the file in the meantime") from None
-        draft.rename(path)
-        return
-    draft.unlink()
 
 
 def footer_of(kind: VhdType, size_bytes: int, unique_id: uuid.UUID | None = None) -> Footer:
@@ -297,9 +280,11 @@ def write_new_disk(
     allocation = Allocation.USUAL
     if kind is VhdType.FIXED and (is_source_full or is_full_by_default()):
         allocation = Allocation.FULL
-    privacy = Privacy.USUAL if source is None else privacy_of(source.path)
+    origin = source or parent
+    privacy = Privacy.USUAL if origin is None else privacy_of(origin.path)
+    replaceable = while_unused(path) if overwrite else no_file
     kept = name_for_old_file(path, "replacing") if overwrite and may_be_parent(path) else None
-    with new_file(path, overwrite=overwrite, keep_as=kept, allocation=allocation, privacy=privacy) as file:
+    with new_file(path, privacy, replaceable, keep_as=kept, allocation=allocation) as file:
         writer = new_disk_writer(file, path, kind, size_bytes, parent, source=source)
         if kind is VhdType.FIXED:
             check_room_for_fixed(path, size_bytes, allocation)

@@ -16,6 +16,8 @@ from PySide6.QtWidgets import QFileDialog, QToolButton, QWidget
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.exchange.files import atomic_write
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.screen_fit import keep_on_screen
 from hvgui.gui.style.settings import remember, remembered_text
@@ -165,14 +167,19 @@ def save_at(path: Path | str, write: Write, show_message: ShowMessage) -> None:
         show_message(tr("The file was saved as {path}.", path=place), Ink.ACCENT)
 
 
-def write_records(fields: Fields, world: Any, records: Iterable[Any], path: Path) -> None:
-    """Write a CSV file with one row per record. Raises OSError."""
+def write_records(fields: Fields, world: Any, records: Iterable[Any], privacy: Privacy, path: Path) -> None:
+    """Write a CSV file with one row per record, at a path that the user has confirmed. Raises OSError."""
     from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
 
     rows = ([field(world, record) for field in fields.values()] for record in records)
-    write_csv(path, [tuple(fields), *rows])
+    write_csv(path, [tuple(fields), *rows], privacy, any_file)
 
 
-def writing(fields: Fields, world: Any, records: Iterable[Any]) -> Write:
+def writing(fields: Fields, world: Any, records: Iterable[Any], privacy: Privacy) -> Write:
     """Return a function that writes the records to a path."""
-    return partial(write_records, fields, world, records)
+    return partial(write_records, fields, world, records, privacy)
+
+
+def writing_text(pieces: Iterable[str], privacy: Privacy) -> Write:
+    """Return a function that writes a text to a path that the user has confirmed."""
+    return partial(atomic_write.write_text_atomically, pieces, privacy=privacy, replaceable=any_file)

@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QFormLayout, QWidget
 
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.tones import Ink
+from hvgui.exchange.files.replacing import any_file, check_replaceable
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, WrappedLabel, hbox, progress_bar, show_first, spring, vbox
@@ -133,6 +134,8 @@ class FilePage(AnswerPage):
     def _check(self) -> None:
         try:
             self.planned_work()
+            for file in self.written_files():
+                check_replaceable(file.path, any_file)
         except (VhdError, ValueError, OSError) as error:
             self._reason = error_sentence(error)
             is_incomplete = isinstance(error, IncompleteError)

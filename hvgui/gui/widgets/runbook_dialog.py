@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.exchange.export.plan import safe_file_name
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import interruption_cell
@@ -159,7 +160,7 @@ class RunbookPage(FilePage):
             raise ValueError(tr("the list of its steps would replace {file}. Enter another name", file=steps.name))
 
         def work(_watch: Watch) -> str:
-            script, self._report = save_runbook(chosen, path)
+            script, self._report = save_runbook(chosen, path, any_file)
             template = "The runbook was saved as {script}, and the list of its steps as {report}."
             return tr(template, script=script, report=self._report)
 

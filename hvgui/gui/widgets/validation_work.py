@@ -10,10 +10,12 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import ValidationReport, ValidationResult
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 from hvgui.lab.validation.definitions import ValidationTest
-from hvgui.lab.validation.running import PacedProgress, ValidationPlan, save_report
+from hvgui.lab.validation.running import PacedProgress, ValidationPlan, report_path, write_report
 
 
 @dataclass(frozen=True)
@@ -21,6 +23,8 @@ class FinishedValidation:
     """A finished validation and the path of its report."""
 
     report: ValidationReport
+    privacy: Privacy
+    """Who may read a file with the report."""
     path: Path | None
     not_kept: str = ""
     """Why the report couldn't be saved."""
@@ -89,10 +93,12 @@ def _validated(
 
     report = validate(cluster, plan, progress)
     caveat = lab_caveat(cluster)
+    privacy = privacy_of_cluster(cluster)
     if lab is None:
-        return FinishedValidation(report, None, caveat=caveat)
+        return FinishedValidation(report, privacy, None, caveat=caveat)
     try:
-        path = save_report(report, lab, progress.yield_without_canceling, caveat)
-        return FinishedValidation(report, path, caveat=caveat)
+        path = report_path(lab)
+        write_report(report, path, privacy, progress.yield_without_canceling, caveat)
+        return FinishedValidation(report, privacy, path, caveat=caveat)
     except OSError as error:
-        return FinishedValidation(report, None, error.strerror or str(error), caveat)
+        return FinishedValidation(report, privacy, None, error.strerror or str(error), caveat)

@@ -7,10 +7,12 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from PySide6.QtCore import QObject, Signal
 
+from hvgui.exchange.files.replacing import KeptFileError
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
 
@@ -185,6 +187,8 @@ def error_sentence(error: BaseException) -> str:
 
     if isinstance(error, StoppedError):
         return tr("Canceled. Nothing was changed.")
+    if isinstance(error, KeptFileError):
+        return tr("Can't write {file} because {why}.", file=Path(error.filename).name, why=error.strerror)
     if isinstance(error, OSError):
         return tr("Can't process the file: {why}.", why=(error.strerror or str(error)).lower())
     text = str(error)

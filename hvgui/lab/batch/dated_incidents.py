@@ -14,6 +14,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds, parse_duration
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recording.errors import RecordingError
@@ -38,6 +40,8 @@ class DatedIncidents:
     clock: IncidentClock
     moment: Callable[[int], datetime | None]
     """Returns None in a lab without dates."""
+    privacy: Privacy
+    """Who may read a report of them."""
     about_damage: str = ""
     is_practice: bool = False
 
@@ -106,7 +110,7 @@ class DatedIncidents:
 def incidents_of_lab(cluster: Cluster, happened: WhatHappened) -> DatedIncidents:
     """Return the account of a lab with that lab's clock."""
     clock = IncidentClock(cluster.calendar, utc_offset=utc_offset_of(cluster.collected))
-    return DatedIncidents(cluster.name, happened, clock, partial(_moment_in_lab, cluster))
+    return DatedIncidents(cluster.name, happened, clock, partial(_moment_in_lab, cluster), privacy_of_cluster(cluster))
 
 
 def recorded_incidents(path: Path) -> DatedIncidents:
@@ -138,7 +142,9 @@ def _incidents_of_recording(recording: Recording) -> DatedIncidents:
     happened = account_of_recording(recording, zero_ms=zero_ms, cluster=cluster)
     zero = clocks.latest.moment(zero_ms)
     clock = IncidentClock(Calendar(zero.date()), local_ns, zero.utcoffset())
-    return DatedIncidents(name, happened, clock, moment, recording.notice, recording.origin.is_practice)
+    return DatedIncidents(
+        name, happened, clock, moment, Privacy.PRIVATE, recording.notice, recording.origin.is_practice
+    )
 
 
 def _moment_in_lab(cluster: Cluster, time_ns: int) -> datetime | None:

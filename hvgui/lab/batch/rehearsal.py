@@ -8,6 +8,7 @@ from pathlib import Path
 
 import msgspec
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.records.tasks import Task
@@ -19,6 +20,7 @@ from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder, World
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.lab.batch.request_outcome import (
     DONE,
     REFUSED,
@@ -84,7 +86,8 @@ def rehearse(scenario: Scenario, watcher: Watcher | None = None, *, lab: Path | 
     """
     autosave = Autosave(None, None, time.monotonic)
     if lab is not None:
-        file = LabFile.create(lab, name=scenario.title, seed=scenario.seed)
+        privacy = privacy_of_cluster(Cluster(scenario.record))
+        file = LabFile.create(lab, name=scenario.title, seed=scenario.seed, privacy=privacy)
         autosave = Autosave(file, None, time.monotonic, goes_on_in_memory=False)
     runner = _RehearsalRun(scenario, watcher, autosave)
     try:

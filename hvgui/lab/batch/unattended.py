@@ -19,6 +19,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.files.permissions import create_like
+from hvgui.exchange.files.replacing import any_file
 from hvgui.lab.file.connection import is_write_failure
 from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.file.schema import VERSION, check_header
@@ -131,7 +132,7 @@ def open_unattended(path: Path) -> Iterator[UnattendedLab]:
     Raises LabError if the lab can't be read or written, or if another program has it open.
     """
     is_older = check_header(path) < VERSION
-    with atomic_lab_write(path) as draft:
+    with atomic_lab_write(path, any_file) as draft:
         _copy(path, draft)
         session = Session.open(draft)
         session.must_be_kept()

@@ -26,6 +26,8 @@ from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.saving.saved_world import in_pieces, snapshot
 from hvgui.engine.state.world import World
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.replacing import any_file
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.abandoned_file import LOOK_SECONDS, RETRY_SECONDS, AbandonedFile
 from hvgui.lab.file.branches import NO_LIMIT
@@ -39,7 +41,6 @@ from hvgui.lab.file.temporary_files import (
     DISK_REFUSES,
     finish_draft,
     locked_draft,
-    privacy_of_lab,
     put_in_place,
     write_failure_reason,
 )
@@ -436,7 +437,7 @@ class Autosave:
         self._attempt(LabFile.roll_back)
 
     def move_to(self, path: Path, world: World, *, name: str, seed: int) -> None:
-        """Continue in a copy of the file at another path, with the whole history.
+        """Continue in a copy of the file at another path, with the whole history. It replaces what is there.
 
         Raises LabError, in which case nothing changes.
         """
@@ -454,6 +455,7 @@ class Autosave:
         except LabError:
             lock.release()
             raise
+        lock.share_like(path)
         self._release_file()
         self._file = file
         self._lock = lock
@@ -499,7 +501,7 @@ class Autosave:
         if not is_saved or self._file is None:
             raise LabError(self.failure or "Can't save the lab.")
         file = self._file
-        file.copy_to(path)
+        file.copy_to(path, privacy_of_cluster(world.cluster), any_file)
         try:
             return LabFile.attach(path, branch=file.branch)
         except sqlite3.Error as error:
@@ -613,7 +615,7 @@ def _create_replacing(path: Path, world: World, *, name: str, seed: int) -> LabF
         with locked_draft(path) as draft:
             create_lab_file(draft, world, name=name, seed=seed).close()
             finish_draft(draft)
-            put_in_place(draft, path)
+            put_in_place(draft, path, any_file)
         return LabFile.attach(path, branch=1)
     except (OSError, sqlite3.Error) as error:
         raise LabError(f"Can't save the lab as {path} because {write_failure_reason(error, path.parent)}.") from error
@@ -623,7 +625,7 @@ def create_lab_file(path: Path, world: World, *, name: str, seed: int) -> LabFil
     """Create a lab file for a simulation. Raises LabError without leaving a file."""
     # First, because it fails for a value that can't be saved, and Windows couldn't delete a file that is left open.
     state = snapshot(world)
-    file = LabFile.create(path, name=name, seed=seed, start_ns=world.now_ns, privacy=privacy_of_lab(world.cluster))
+    file = LabFile.create(path, name=name, seed=seed, start_ns=world.now_ns, privacy=privacy_of_cluster(world.cluster))
     try:
         file.add_saved_state(world.now_ns, state)
         # This keeps the start of the lab safe if the log is ever lost or damaged.

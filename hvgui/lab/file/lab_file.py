@@ -20,10 +20,12 @@ from hvgui import __version__
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.state.world import World
-from hvgui.exchange.files.permissions import Privacy, restrict
+from hvgui.exchange.files.permissions import Privacy, create_empty
+from hvgui.exchange.files.replacing import Replaceable, no_file
 from hvgui.lab.file import branches
 from hvgui.lab.file.connection import LabWriter, write_log_mark
 from hvgui.lab.file.event_rows import INSERT_EVENT, row_of
+from hvgui.lab.file.locking import share_logs
 from hvgui.lab.file.metric_chunks import NodeChunk, VmChunk
 from hvgui.lab.file.metric_history import thin_metrics
 from hvgui.lab.file.moments import MomentChain, delete_unused_moments
@@ -96,9 +98,7 @@ class LabFile:
         self.go_to(branch)
 
     @classmethod
-    def create(
-        cls, path: Path, *, name: str, seed: int, start_ns: int = 0, privacy: Privacy = Privacy.USUAL
-    ) -> LabFile:
+    def create(cls, path: Path, *, name: str, seed: int, privacy: Privacy, start_ns: int = 0) -> LabFile:
         """Create a lab file with an empty first branch. After an error, no file is left.
 
         Raises LabError if the path already exists or can't be written.
@@ -108,9 +108,9 @@ class LabFile:
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
             with locked_draft(path) as draft:
+                create_empty(draft, privacy)
                 _create_empty_lab(draft, name=name, seed=seed, start_ns=start_ns)
-                restrict(draft, privacy)
-                put_in_place(draft, path)
+                put_in_place(draft, path, no_file)
             return cls.attach(path, branch=1)
         except (OSError, sqlite3.Error) as error:
             raise LabError(f"Can't write {path} because {write_failure_reason(error, path.parent)}.") from error
@@ -125,6 +125,7 @@ class LabFile:
             record_engine_version(writer.connection)
             # Write the first mark to the file before anything else, so that no earlier copy has it.
             writer.commit(into_file=True)
+            share_logs(path)
             return cls(path, writer.connection, branch, writer=writer)
         except BaseException:
             writer.connection.close()
@@ -304,7 +305,7 @@ class LabFile:
         self._moments.forget()
         self.go_to(read_current_branch(self.connection))
 
-    def copy_to(self, path: Path) -> None:
+    def copy_to(self, path: Path, privacy: Privacy, replaceable: Replaceable = no_file) -> None:
         """Copy the lab to another path. An existing file there is only replaced when the copy is complete.
 
         Raises LabError.
@@ -312,9 +313,10 @@ class LabFile:
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
             with locked_draft(path) as draft:
+                create_empty(draft, privacy)
                 self._copy(draft)
                 finish_draft(draft)
-                put_in_place(draft, path)
+                put_in_place(draft, path, replaceable)
         except (OSError, sqlite3.Error) as error:
             why = write_failure_reason(error, path.parent)
             raise LabError(f"Can't save the lab as {path} because {why}.") from error

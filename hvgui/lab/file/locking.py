@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import secrets
@@ -10,6 +11,8 @@ from pathlib import Path
 from typing import Self
 
 from hvgui.exchange.files.file_lock import FileLock
+from hvgui.exchange.files.permissions import copy_permissions
+from hvgui.exchange.files.replacing import is_write_protected
 from hvgui.lab.file.connection import has_foreign_log, is_open, log_paths
 from hvgui.lab.file.schema import file_exists
 
@@ -67,12 +70,14 @@ class LabLock(FileLock):
 
     @classmethod
     def taken(cls, path: Path) -> Self | None:
-        """Return the lock of a lab file, or None if it isn't available."""
-        return super().taken(lock_path(path))
+        """Return the lock of a lab file, or None if it isn't available. Nobody gets that of a write-protected lab."""
+        return None if is_write_protected(path) else cls.guarding(path, lock_path(path))
 
 
 def lock_failure_reason(path: Path) -> str:
     """Return why a lab file can't be locked, as a clause to follow "because", and what to do."""
+    if is_write_protected(path):
+        return "it's write-protected. Use another name"
     if not os.access(path.parent, os.W_OK):
         return "its folder can't be written. Use another folder"
     probe = FileLock.taken(path.with_name(f".{secrets.token_hex(8)}-lock"))
@@ -82,6 +87,13 @@ def lock_failure_reason(path: Path) -> str:
     if not os.path.lexists(lock_path(path)):
         return "this file system doesn't allow its name. Use another name"
     return "it's open in hvgui. Close it there, or use another name"
+
+
+def share_logs(path: Path) -> None:
+    """Give the logs of an open lab its permissions, because a crash leaves them. SQLite only copies the mode."""
+    for log in log_paths(path):
+        with contextlib.suppress(OSError):  # It doesn't exist, or is a colleague's.
+            copy_permissions(path, log)
 
 
 def lock_path(lab_path: Path) -> Path:

@@ -16,9 +16,11 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder, World
+from hvgui.exchange.files.replacing import Replaceable, no_file
 from hvgui.lab.file import branches
 from hvgui.lab.file.autosave import Autosave, create_lab_file
 from hvgui.lab.file.lab_file import LabFile
+from hvgui.lab.file.own_labs import digest_of
 from hvgui.lab.file.reading import LoggedRequest, RestorePoint, read_lab, restore_world
 from hvgui.lab.file.recalculation import world_at
 from hvgui.lab.file.temporary_files import atomic_lab_write
@@ -86,9 +88,11 @@ def _branch_at_saved_state(file: LabFile, point: RestorePoint) -> None:
     )
 
 
-def write_new_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) -> None:
-    """Create a lab file for a cluster. An existing one is replaced. Raises LabError without leaving a file."""
-    write_lab_of(new_world(record, seed), path, name=name)
+def write_new_lab(
+    record: ClusterRecord, path: Path, replaceable: Replaceable = no_file, *, seed: int, name: str
+) -> None:
+    """Create a lab file for a cluster. Raises LabError without leaving a file."""
+    write_lab_of(new_world(record, seed), path, replaceable, name=name)
 
 
 class LabHistory(NamedTuple):
@@ -101,13 +105,19 @@ class LabHistory(NamedTuple):
     """The events since that state."""
 
 
-def write_lab_of(world: World, path: Path, *, name: str, history: LabHistory | None = None) -> None:
-    """Create a lab file for a simulation. An existing one is replaced. Raises LabError without leaving a file."""
+def write_lab_of(
+    world: World, path: Path, replaceable: Replaceable = no_file, *, name: str, history: LabHistory | None = None
+) -> bytes:
+    """Create a lab file for a simulation, and return its digest. Raises LabError without leaving a file."""
     first = history.first if history else _settled(world)[0]
-    with atomic_lab_write(path) as draft, closing(create_lab_file(draft, first, name=name, seed=world.seed)) as file:
+    with (
+        atomic_lab_write(path, replaceable) as draft,
+        closing(create_lab_file(draft, first, name=name, seed=world.seed)) as file,
+    ):
         if history is not None:
             append_history(file, world, history.commands, history.events)
             file.commit(into_file=True)
+        return digest_of(file.connection)
 
 
 def append_history(file: LabFile, world: World, commands: Sequence[LoggedRequest], events: Sequence[Event]) -> None:

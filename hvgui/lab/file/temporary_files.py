@@ -16,12 +16,12 @@ import sqlite3
 from collections.abc import Iterator
 from pathlib import Path
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.files.atomic_write import replace_file, sync_folder
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.files.file_status import real_path
-from hvgui.exchange.files.permissions import Privacy, restrict
+from hvgui.exchange.files.permissions import restrict
+from hvgui.exchange.files.replacing import KeptFileError, Replaceable, check_replaceable
 from hvgui.exchange.files.sqlite_files import harden
 from hvgui.lab.file.connection import is_open, is_write_failure, log_paths
 from hvgui.lab.file.locking import LabLock, lock_failure_reason, lock_path
@@ -42,19 +42,20 @@ _ROOM_BYTES = 256 * 1024
 
 
 @contextlib.contextmanager
-def atomic_lab_write(path: Path) -> Iterator[Path]:
+def atomic_lab_write(path: Path, replaceable: Replaceable) -> Iterator[Path]:
     """Provide a temporary path to write a lab to.
 
     It's checked and replaces the old file at the end. After an error, nothing is left of it.
 
-    Raises LabError immediately if another program has the lab open, and at the end if the new file is damaged.
+    Raises LabError immediately if the old file has to stay or is open, and at the end if the new one is damaged.
     """
     target = real_path(path)
     with _locked(target, path), locked_draft(target) as draft:
         try:
+            check_replaceable(target, replaceable)
             yield draft
             finish_draft(draft)
-            put_in_place(draft, target)
+            put_in_place(draft, target, replaceable)
         except (OSError, sqlite3.Error) as error:
             raise LabError(f"Can't write {path} because {write_failure_reason(error, target.parent)}.") from error
         except LabError as error:
@@ -88,7 +89,7 @@ def locked_draft(target: Path) -> Iterator[Path]:
 
 
 def finish_draft(draft: Path) -> None:
-    """Complete a lab file and check it.
+    """Complete a lab file, check it, and give it the privacy of its cluster.
 
     Raises LabError, sqlite3.Error, OSError.
     """
@@ -100,17 +101,12 @@ def finish_draft(draft: Path) -> None:
         raise LabError(f"{draft} is damaged: {check_result[0]}.")
     point = read_lab(draft)
     world = restore_world(point.at_saved_state(), draft)
-    restrict(draft, privacy_of_lab(world.cluster))
+    restrict(draft, privacy_of_cluster(world.cluster))
 
 
-def privacy_of_lab(cluster: Cluster) -> Privacy:
-    """Return who may read a new lab file."""
-    return Privacy.PRIVATE if is_imported(cluster) else Privacy.USUAL
-
-
-def put_in_place(draft: Path, target: Path) -> None:
+def put_in_place(draft: Path, target: Path, replaceable: Replaceable) -> None:
     """Move a finished lab to its place. Raises OSError."""
-    replace_file(draft, target)
+    replace_file(draft, target, replaceable)
     # Not earlier, because until now they belonged to the old file. If one remains, its mark shows that it is foreign.
     for log in log_paths(target):
         with contextlib.suppress(OSError):
@@ -180,6 +176,8 @@ def _remove(draft: Path) -> None:
 
 def write_failure_reason(error: Exception, folder: Path) -> str:
     """Return the reason for an error, as a clause to follow "because"."""
+    if isinstance(error, KeptFileError):
+        return str(error.strerror)
     if isinstance(error, OSError):
         if error.errno in _FULL:
             return DISK_IS_FULL

@@ -22,6 +22,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.files.atomic_write import atomic_write, sync_file, sync_folder
 from hvgui.exchange.files.permissions import privacy_of
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.files.sqlite_files import harden
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.connection import connect_read_only, is_write_failure
@@ -71,7 +72,7 @@ def upgrade_file(path: Path) -> Path | None:
         return None
     backup = _free_backup_path(path, version)
     try:
-        with atomic_write(path) as draft:
+        with atomic_write(path, privacy_of(path), any_file) as draft:
             with connect_read_only(path) as old:
                 check_schema(old, path, version_of(old, path))
                 with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as new:

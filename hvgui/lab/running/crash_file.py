@@ -10,6 +10,7 @@ from pathlib import Path
 import numpy as np
 
 from hvgui import __version__
+from hvgui.exchange.files.permissions import create_private
 
 
 def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: int, seed: int) -> Path | None:
@@ -27,6 +28,7 @@ def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: in
         )
     )
     try:
+        create_private(path)  # The error may quote a real cluster's names.
         path.write_text(text, encoding="utf-8")
     except OSError:
         return None

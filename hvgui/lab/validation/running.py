@@ -25,6 +25,8 @@ from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.ids import LunId
 from hvgui.engine.state.world import World
 from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.reports.validation_report import validation_html_pieces
 from hvgui.lab.failures.crashes import ClusterState
 from hvgui.lab.validation import (
@@ -280,17 +282,12 @@ def last_report(lab: Path) -> Path | None:
     return path if path.is_file() else None
 
 
-def save_report(
-    report: ValidationReport, lab: Path, yield_control: Callable[[], None] = lambda: None, caveat: str = ""
-) -> Path:
-    """Save the report and replace the last one. Raises OSError."""
-    path = report_path(lab)
-    write_report(report, path, yield_control, caveat)
-    return path
-
-
 def write_report(
-    report: ValidationReport, path: Path, yield_control: Callable[[], None] = lambda: None, caveat: str = ""
+    report: ValidationReport,
+    path: Path,
+    privacy: Privacy,
+    yield_control: Callable[[], None] = lambda: None,
+    caveat: str = "",
 ) -> None:
-    """Write the report as HTML. Raises OSError."""
-    write_text_atomically(validation_html_pieces(report, caveat), path, yield_control)
+    """Write the report as HTML, in place of the file at that path. Raises OSError."""
+    write_text_atomically(validation_html_pieces(report, caveat), path, privacy, any_file, yield_control)

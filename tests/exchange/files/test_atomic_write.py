@@ -21,6 +21,7 @@ from hvgui.exchange.files.atomic_write import (
     write_text_atomically,
 )
 from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import KeptFileError, any_file
 from hvgui.exchange.vhd.writing import new_file
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs a limit on the size of files")
@@ -34,23 +35,24 @@ def names(folder: Path) -> list[str]:
 
 def test_draft_is_removed_only_if_its_writer_is_dead(tmp_path: Path) -> None:
     code = (
-        "import os, pathlib; from hvgui.exchange.vhd.writing import new_file\n"
-        f"with new_file(pathlib.Path({str(tmp_path / 'killed.vhd')!r})): os._exit(9)"
+        "import os, pathlib; from hvgui.exchange.vhd.writing import Privacy, new_file\n"
+        f"with new_file(pathlib.Path({str(tmp_path / 'killed.vhd')!r}), Privacy.USUAL): os._exit(9)"
     )
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 9
     assert any(name.endswith(".part") for name in names(tmp_path))
-    with new_file(tmp_path / "living.vhd") as file:
+    with new_file(tmp_path / "living.vhd", Privacy.USUAL) as file:
         file.write(b"disk")
-        write_text_atomically(["text"], tmp_path / "other.txt")
+        write_text_atomically(["text"], tmp_path / "other.txt", Privacy.USUAL)
     assert names(tmp_path) == ["living.vhd", "other.txt"]
 
 
 def test_no_file_is_replaced_when_a_later_one_has_no_room(tmp_path: Path) -> None:
     script, report = tmp_path / "a.ps1", tmp_path / "a.html"
-    write_files_atomically({script: b"old", report: b"old"})
+    write_files_atomically({script: b"old", report: b"old"}, Privacy.USUAL)
     code = LIMITED + (
-        "from pathlib import Path; from hvgui.exchange.files.atomic_write import write_files_atomically\n"
-        "write_files_atomically({Path(sys.argv[1]): b'new', Path(sys.argv[2]): bytes(200)})"
+        "from pathlib import Path; from hvgui.exchange.files.atomic_write import Privacy, write_files_atomically\n"
+        "from hvgui.exchange.files.replacing import any_file\n"
+        "write_files_atomically({Path(sys.argv[1]): b'new', Path(sys.argv[2]): bytes(200)}, Privacy.USUAL, any_file)"
     )
     done = subprocess.run([sys.executable, "-Bc", code, script, report], capture_output=True, text=True, check=False)
     assert f"File too large: '{report}'" in done.stderr
@@ -69,15 +71,15 @@ def mode_of(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-@pytest.mark.parametrize("mode", [0o600, 0o660, 0o444])
+@pytest.mark.parametrize("mode", [0o600, 0o660, 0o644])
 def test_replaced_file_keeps_its_mode_and_its_link(tmp_path: Path, mode: int) -> None:
     real = tmp_path / "elsewhere" / "report.html"
-    write_text_atomically(["old"], real)
+    write_text_atomically(["old"], real, Privacy.USUAL)
     real.chmod(mode)
     os.utime(real, (0, 0))
     link = tmp_path / "link.html"
     link.symlink_to(real)
-    with atomic_write(link) as draft:
+    with atomic_write(link, Privacy.USUAL, any_file) as draft:
         assert mode_of(draft) == 0o600
         draft.write_text("new")
     assert link.is_symlink()
@@ -91,7 +93,7 @@ def test_replaced_file_keeps_its_owner_and_attributes(tmp_path: Path) -> None:
     path.write_text("old")
     os.chown(path, 1234, 5678)
     os.setxattr(path, "user.note", b"kept")
-    write_files_atomically({path: b"new"})
+    write_files_atomically({path: b"new"}, Privacy.USUAL, any_file)
     assert (path.stat().st_uid, path.stat().st_gid) == (1234, 5678)
     assert os.getxattr(path, "user.note") == b"kept"
 
@@ -102,14 +104,38 @@ def test_private_file_can_be_shared_but_a_secret_cannot(tmp_path: Path, privacy:
     write_files_atomically({path: b"old"}, privacy)
     assert mode_of(path) == 0o600
     path.chmod(0o664)
-    write_files_atomically({path: b"new"}, privacy)
+    write_files_atomically({path: b"new"}, privacy, any_file)
     assert mode_of(path) == mode_when_replaced
+
+
+def test_file_that_appears_during_the_writing_stays(tmp_path: Path) -> None:
+    path = tmp_path / "report.html"
+    with pytest.raises(KeptFileError, match="already exists"), atomic_write(path, Privacy.USUAL):
+        path.write_text("theirs")
+    assert (path.read_text(), names(tmp_path)) == ("theirs", ["report.html"])
+
+
+def test_file_that_is_protected_during_the_writing_stays(tmp_path: Path) -> None:
+    path = tmp_path / "report.html"
+    path.write_text("old")
+    with pytest.raises(KeptFileError, match="write-protected"), atomic_write(path, Privacy.USUAL, any_file):
+        path.chmod(0o444)
+    assert (path.read_text(), names(tmp_path)) == ("old", ["report.html"])
+
+
+def test_no_file_is_replaced_when_a_later_one_is_protected(tmp_path: Path) -> None:
+    script, report = tmp_path / "a.ps1", tmp_path / "a.html"
+    write_files_atomically({script: b"old", report: b"old"}, Privacy.USUAL)
+    report.chmod(0o444)
+    with pytest.raises(KeptFileError, match="write-protected"):
+        write_files_atomically({script: b"new", report: b"new"}, Privacy.USUAL, any_file)
+    assert (script.read_bytes(), report.read_bytes()) == (b"old", b"old")
 
 
 def test_pipe_is_not_replaced_by_a_file(tmp_path: Path) -> None:
     os.mkfifo(tmp_path / "pipe")
     with pytest.raises(OSError, match="isn't a regular file"):
-        write_files_atomically({tmp_path / "pipe": b"new"})
+        write_files_atomically({tmp_path / "pipe": b"new"}, Privacy.USUAL, any_file)
     assert (tmp_path / "pipe").is_fifo()
 
 
@@ -123,9 +149,9 @@ def test_old_file_is_kept_under_another_name(tmp_path: Path, monkeypatch, has_li
     path = tmp_path / "disk"
     path.write_text("old")
     path.chmod(0o640)
-    with empty_draft(path) as draft:
+    with empty_draft(path, Privacy.USUAL, any_file) as draft:
         draft.write_text("new")
-        replace_file(draft, path, keep_as=tmp_path / "kept")
+        replace_file(draft, path, any_file, keep_as=tmp_path / "kept")
     found = {file.name: (file.read_text(), mode_of(file)) for file in tmp_path.iterdir()}
     assert found == {"disk": ("new", 0o640), "kept": ("old", 0o640)}
 

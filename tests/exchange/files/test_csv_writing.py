@@ -9,6 +9,7 @@ import pytest
 
 import hvgui
 from hvgui.exchange.files.csv_files import escape_formula, write_csv
+from hvgui.exchange.files.permissions import Privacy
 
 
 @pytest.mark.parametrize(
@@ -25,7 +26,7 @@ def test_numbers_and_other_text_are_unchanged(cell: str) -> None:
 
 def test_table_has_a_byte_order_mark_and_round_trips(tmp_path: Path) -> None:
     rows = [("name", "share"), ('M\u00fcnchen, "West"', "-0.5"), ("two\nlines", "1"), ("=HYPERLINK(1)", "2")]
-    write_csv(tmp_path / "t.csv", rows)
+    write_csv(tmp_path / "t.csv", rows, Privacy.USUAL)
     assert (tmp_path / "t.csv").read_bytes().startswith(b"\xef\xbb\xbf")
     with (tmp_path / "t.csv").open(newline="", encoding="utf-8-sig") as file:
         assert [tuple(row) for row in csv.reader(file)] == [*rows[:3], ("'=HYPERLINK(1)", "2")]

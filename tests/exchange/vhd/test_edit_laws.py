@@ -18,6 +18,8 @@ from msgspec.structs import asdict, replace
 
 from hvgui.cli import main
 from hvgui.cluster.values.units import MIB
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.files.sparse_files import is_sparse
 from hvgui.exchange.vhd import edits
 from hvgui.exchange.vhd.checking import check_disk
@@ -138,7 +140,7 @@ def test_edit_keeps_what_another_program_has_added(tmp_path: Path, action: str) 
     create_disk(disk, VhdType.DYNAMIC, 4 * MIB)
     items = (MetadataItem(uuid.UUID(int=1), 1, b"of the file"), MetadataItem(uuid.UUID(int=2), 3, b"of the disk"))
     regions = {uuid.UUID(int=3): struct.pack("<I", 7).ljust(MIB, b"\0")}
-    with new_file(disk, overwrite=True) as file, open_image(disk) as image:
+    with new_file(disk, Privacy.USUAL, any_file) as file, open_image(disk) as image:
         parameters = replace(image.parameters, other_items=items, block_bytes=MIB)
         VhdxWriter(file, parameters, uuid.uuid4(), "another", regions).finish()
     edit(action, disk, changed_child(disk, tmp_path / "child.vhdx"))

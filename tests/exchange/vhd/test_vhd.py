@@ -17,6 +17,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hvgui.cluster.values.units import GIB, KIB, MIB
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.vhd import vhd_format
 from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.edits import compact, convert, expand, merge, reconnect
@@ -32,7 +33,7 @@ Writes = list[tuple[int, bytes]]
 
 def written(path: Path, kind: VhdType, size: int, writes: Writes, parent: Path | None = None) -> Path:
     """A disk with some content."""
-    with new_file(path) as file:
+    with new_file(path, Privacy.USUAL) as file:
         if parent is None:
             writer = writer_for(file, footer_of(kind, size), path)
         else:

@@ -13,6 +13,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.values.units import GIB, KIB, MIB, TIB
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.vhd import vhdx_format
 from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.edits import compact, convert, expand, merge, reconnect
@@ -56,7 +57,7 @@ def expected_content(*layers: Writes) -> bytes:
 
 def written(path: Path, kind: VhdType, layer: Writes, parent: Path | None = None) -> Path:
     """A disk with some content."""
-    with new_file(path) as file:
+    with new_file(path, Privacy.USUAL) as file:
         if parent is None:
             writer = new_disk_writer(file, path, kind, SIZE)
         else:

@@ -13,6 +13,7 @@ from PySide6.QtSvg import QSvgRenderer
 from PySide6.QtWidgets import QApplication, QFileDialog, QLineEdit, QScrollArea
 from pytestqt.qtbot import QtBot
 
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.graphs.exporting.export import copy_picture, save
@@ -204,7 +205,7 @@ def test_svg_has_the_line_where_the_screen_has_it(chart: LiveChart, tmp_path: Pa
     _show_at(chart, now_seconds)
     drag(chart, 0.3, 0.32)
     leave(chart)
-    save(chart, tmp_path / "chart.svg")
+    save(chart, tmp_path / "chart.svg", Privacy.USUAL)
     renderer = QSvgRenderer(str(tmp_path / "chart.svg"))
     image = QImage(renderer.defaultSize(), QImage.Format.Format_RGB32)
     with QPainter(image) as painter:
@@ -265,7 +266,7 @@ def test_copied_values_cover_the_drawn_span_in_the_regions_form(chart: LiveChart
     QLocale.setDefault(QLocale("de_DE"))
     try:
         rows = copied_rows(chart)
-        save(chart, tmp_path / "values.csv")
+        save(chart, tmp_path / "values.csv", Privacy.USUAL)
     finally:
         QLocale.setDefault(region)
     assert [row["time_seconds"] for row in rows] == ["-10", "-1,5", "2", "10"]

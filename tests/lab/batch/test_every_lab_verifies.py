@@ -17,6 +17,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
@@ -52,7 +53,7 @@ class SlowLab:
         self.path = path
         self._seconds = 0.0
         world = new_world(record, seed=2)
-        autosave = Autosave(LabFile.create(path, name="Lab", seed=2), None, self._clock)
+        autosave = Autosave(LabFile.create(path, name="Lab", seed=2, privacy=Privacy.USUAL), None, self._clock)
         assert autosave.save_state(world)
         self._begin(world, autosave)
 

@@ -17,6 +17,7 @@ from hvgui.engine.generation import GENERATION
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file import schema
@@ -41,7 +42,7 @@ def _lived(path: Path, record: ClusterRecord, *commands: tuple[int, Request], en
 
     If this engine refuses a command, the other one is assumed to have accepted it with no effect.
     """
-    file = LabFile.create(path, name="Before", seed=4)
+    file = LabFile.create(path, name="Before", seed=4, privacy=Privacy.USUAL)
     world, told = new_world(record, seed=4), Recorder()
     todo = sorted([*((second, None) for second in STATES), *commands], key=lambda one: one[0])
     for second, request in todo:

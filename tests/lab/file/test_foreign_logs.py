@@ -8,6 +8,7 @@ import pytest
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file import connection
 from hvgui.lab.file.reading import read_lab
@@ -122,7 +123,7 @@ def test_log_of_an_open_lab_is_not_applied_to_its_copy(path: Path) -> None:
     session = Session.open(path)
     file = session._loop.autosave.lab
     assert file is not None
-    file.copy_to(path.with_name("copy.hvlab"))
+    file.copy_to(path.with_name("copy.hvlab"), Privacy.USUAL)
     ask(session, ResumeVm(VmId(1)))
     left = left_by_a_kill(session)
     copy = path.with_name("copy.hvlab").read_bytes()

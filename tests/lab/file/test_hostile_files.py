@@ -18,6 +18,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.reading import read_lab, restore_world
 from hvgui.lab.file.schema import MAX_WORLD_BYTES, VERSION, checksum
@@ -31,7 +32,7 @@ from hvgui.requests.vms.lifecycle import PauseVm
 def path(tmp_path: Path, record: ClusterRecord) -> Path:
     """A lab with a command and some time after its saved state."""
     path = tmp_path / "lab.hvlab"
-    file = LabFile.create(path, name="Lab", seed=1)
+    file = LabFile.create(path, name="Lab", seed=1, privacy=Privacy.USUAL)
     file.add_saved_state(0, saved_world.snapshot(new_world(record, seed=1)))
     file.add_command(10**9, LiveMigrate(VmId(0), NodeId(1)), "Live migrate")
     file.reach(5 * 10**9)

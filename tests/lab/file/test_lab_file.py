@@ -25,6 +25,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.lab_file import MAX_WORK_SECONDS, MIN_GAP_NS, LabFile, SavedStateMark, superfluous_states
 from hvgui.lab.file.locking import LabLock, lock_path
@@ -50,7 +51,7 @@ def world(record: ClusterRecord) -> World:
 def path(tmp_path: Path, world: World) -> Path:
     """A lab file with only a saved state."""
     path = tmp_path / "lab.hvlab"
-    file = LabFile.create(path, name="The lab", seed=3)
+    file = LabFile.create(path, name="The lab", seed=3, privacy=Privacy.USUAL)
     file.add_saved_state(0, saved_world.snapshot(world))
     file.commit()
     file.close()
@@ -116,7 +117,7 @@ def test_branch_shares_its_parents_past_up_to_the_fork(path: Path) -> None:
 def test_existing_path_is_left_alone(path: Path) -> None:
     before = path.read_bytes()
     with pytest.raises(LabError, match="already exists"):
-        LabFile.create(path, name="Another", seed=1)
+        LabFile.create(path, name="Another", seed=1, privacy=Privacy.USUAL)
     assert path.read_bytes() == before
 
 
@@ -346,4 +347,4 @@ def test_lab_creation_fails_when_the_file_cannot_be_created(tmp_path: Path) -> N
     blocked = tmp_path / "file"
     blocked.write_text("not a folder")
     with pytest.raises(LabError, match="Can't write"):
-        LabFile.create(blocked / "lab.hvlab", name="Lab", seed=1)
+        LabFile.create(blocked / "lab.hvlab", name="Lab", seed=1, privacy=Privacy.USUAL)

@@ -13,6 +13,7 @@ from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, NANOSECONDS
 from hvgui.engine.new_world import new_world
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.file import branches
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.branches import NO_LIMIT
@@ -38,7 +39,7 @@ def figures_at(second: int) -> MetricsSample:
 @pytest.fixture
 def file(tmp_path: Path) -> Iterator[LabFile]:
     """An open lab file."""
-    file = LabFile.create(tmp_path / "lab.hvlab", name="A long lab", seed=1)
+    file = LabFile.create(tmp_path / "lab.hvlab", name="A long lab", seed=1, privacy=Privacy.USUAL)
     yield file
     file.close()
 

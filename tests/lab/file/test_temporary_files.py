@@ -16,6 +16,7 @@ import pytest
 from hvgui import cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.files.replacing import any_file
 from hvgui.lab.batch.unattended import open_unattended
 from hvgui.lab.file import connection, temporary_files
 from hvgui.lab.file.opening import write_new_lab
@@ -118,7 +119,7 @@ def test_full_disk_is_reported_when_even_a_copy_does_not_fit(lab: Path, monkeypa
 
 def test_incomplete_draft_does_not_replace_the_lab(lab: Path) -> None:
     before = lab.read_bytes()
-    with pytest.raises(LabError, match=r"old\.hvlab"), atomic_lab_write(lab) as draft:
+    with pytest.raises(LabError, match=r"old\.hvlab"), atomic_lab_write(lab, any_file) as draft:
         draft.write_bytes(before[:12_288] + bytes(4_096) + before[16_384:])
     assert lab.read_bytes() == before
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]

@@ -21,6 +21,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
@@ -72,7 +73,7 @@ class AnyPast(RuleBasedStateMachine):
         self.path = self.folder / "lab.hvlab"
         self.clock, self.outbox = Clock(), Outbox()
         world = new_world(RECORD, seed=2)
-        autosave = Autosave(LabFile.create(self.path, name="Lab", seed=2), None, self.clock)
+        autosave = Autosave(LabFile.create(self.path, name="Lab", seed=2, privacy=Privacy.USUAL), None, self.clock)
         assert autosave.save_state(world)
         self.left: dict[int, bytes] = {}
         self.timeline = Timeline(1, "main", 0)

@@ -16,6 +16,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.vhd.image import describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
@@ -125,7 +126,7 @@ def test_long_conversion_is_canceled(
 
     monkeypatch.setattr(Channel, "report", held)
     path = tmp_path / "big.vhd"
-    with new_file(path) as file:
+    with new_file(path, Privacy.USUAL) as file:
         writer = writer_for(file, footer_of(VhdType.DYNAMIC, 256 * MIB), path)
         for number in range(4):
             writer.write(number * 64 * MIB, b"\1" * 2 * MIB)

@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import as_file_name
 from hvgui.exchange.files.atomic_write import with_extension, write_files_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
@@ -35,6 +37,7 @@ class HealthReportPage(FilePage):
 
     def __init__(self, bridge: Bridge) -> None:
         self._session = bridge.session
+        self._privacy = privacy_of_cluster(bridge.cluster)
         name = bridge.cluster.name
         proposed = _proposed_path(name)
         self._saved = proposed
@@ -65,7 +68,7 @@ class HealthReportPage(FilePage):
             raise ValueError(tr("the folder doesn't exist"))
 
         def work(watch: Watch) -> str:
-            write_files_atomically({path: _checked_page(session, watch).encode()})
+            write_files_atomically({path: _checked_page(session, watch).encode()}, self._privacy, any_file)
             self._saved = path
             return tr("The report was saved as {path}.", path=path)
 

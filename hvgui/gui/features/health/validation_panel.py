@@ -226,10 +226,11 @@ class ValidationPanel(QWidget):
 
     def save_to(self, path: str) -> None:
         """Save the report and confirm it."""
-        if self.finished_run is None:
+        run = self.finished_run
+        if run is None:
             return
         try:
-            write_report(self.finished_run.report, Path(path), caveat=self.finished_run.caveat)
+            write_report(run.report, Path(path), run.privacy, caveat=run.caveat)
         except OSError as error:
             self._show_message(
                 tr("Can't save the report: {why}.", why=(error.strerror or str(error)).lower()), Rating.BAD

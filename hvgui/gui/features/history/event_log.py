@@ -19,6 +19,7 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.records.events import Event, Level, help_for
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import in_seconds
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.csv_files import escape_lines
 from hvgui.gui.features.history.event_model import LEVEL_ICONS, LEVELS, EventGroup, EventModel, number_of, object_of
 from hvgui.gui.model.bridge import Bridge
@@ -229,7 +230,9 @@ class EventPane(QWidget):
 
     def export_to(self, path: str) -> None:
         """Write the visible events, oldest first, and report the result."""
-        save_at(path, writing(EVENT_FIELDS, self._bridge.cluster, self.model.events[::-1]), self.message_wanted.emit)
+        cluster = self._bridge.cluster
+        write = writing(EVENT_FIELDS, cluster, self.model.events[::-1], privacy_of_cluster(cluster))
+        save_at(path, write, self.message_wanted.emit)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Open and close a group with Enter and the arrow keys, as in a tree."""

@@ -13,6 +13,8 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.csv_files import tab_separated, write_csv
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.graph import Graph, graphs_in
 from hvgui.gui.style.painting import semibold
@@ -97,13 +99,13 @@ class Sheet:
         widget.render(painter, corner, QRegion(), flags)
 
 
-def save(graphs: QWidget, path: Path) -> None:
+def save(graphs: QWidget, path: Path, privacy: Privacy) -> None:
     """Write a graph, or a widget of graphs, in the format of the file's extension or else as PNG. Raises OSError."""
     if path.suffix.lower() == ".csv":
-        write_csv(path, _table_rows(graphs))
+        write_csv(path, _table_rows(graphs), privacy, any_file)
     else:
         sheet = Sheet.of(graphs)
-        save_painting(sheet.size, sheet.paint, graphs.accessibleName(), path)
+        save_painting(sheet.size, sheet.paint, graphs.accessibleName(), path, privacy)
 
 
 def _table_rows(graphs: QWidget, decimal_mark: str = ".") -> list[tuple[str, ...]]:
@@ -152,7 +154,7 @@ def _new_mime_data() -> QMimeData:
     return data
 
 
-def save_painting(size: QSize, paint: Paint, title: str, path: Path) -> None:
+def save_painting(size: QSize, paint: Paint, title: str, path: Path, privacy: Privacy) -> None:
     """Write SVG if the extension is .svg, otherwise PNG. Raises OSError."""
     written = QBuffer()
     written.open(QIODevice.OpenModeFlag.WriteOnly)
@@ -166,7 +168,7 @@ def save_painting(size: QSize, paint: Paint, title: str, path: Path) -> None:
             paint(painter)
     else:
         _picture(size, paint).save(written, "PNG")
-    write_files_atomically({path: bytes(written.data().data())})
+    write_files_atomically({path: bytes(written.data().data())}, privacy, any_file)
 
 
 def _picture(size: QSize, paint: Paint) -> QPixmap:

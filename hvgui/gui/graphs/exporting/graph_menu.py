@@ -10,6 +10,9 @@ from PySide6.QtWidgets import QMenu, QToolTip, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.graphs.exporting.export import copy_picture, copy_values, save
 from hvgui.gui.graphs.graph import Graph, graphs_in
 from hvgui.gui.style.translate import tr
@@ -49,7 +52,18 @@ def _ask_where_to_save(graphs: QWidget) -> None:
 
 def save_and_report(graphs: QWidget, path: str) -> None:
     """Save a graph, or a widget that contains graphs, and say where it is or why that failed."""
-    save_at(path, partial(save, graphs), partial(_report, graphs))
+    save_at(path, partial(save, graphs, privacy=_privacy_of(graphs)), partial(_report, graphs))
+
+
+def _privacy_of(graphs: QWidget) -> Privacy:
+    """A graph doesn't know its cluster, but the main window above it does. What has no known source is private."""
+    widget: QWidget | None = graphs
+    while widget is not None:
+        context = getattr(widget, "context", None)
+        if isinstance(context, CommandContext) and context.bridge is not None:
+            return privacy_of_cluster(context.bridge.cluster)
+        widget = widget.parentWidget()
+    return Privacy.PRIVATE
 
 
 def _report(graphs: QWidget, sentence: str, tone: Tone) -> None:

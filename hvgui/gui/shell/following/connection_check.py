@@ -10,7 +10,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QComboBox, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
@@ -22,7 +22,7 @@ from hvgui.gui.widgets.controls import (
     vbox,
     with_name,
 )
-from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at, writing_text
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import tree_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
@@ -86,8 +86,8 @@ class ConnectionCheckWindow(FormDialog):
         """Write the anonymized result as JSON."""
         if self.report is None:
             return
-        content = json.dumps(self.report.anonymized().for_programs(), indent=2).encode()
-        save_at(path, lambda place: write_files_atomically({place: content}), lambda text, _: self.buttons.hint(text))
+        content = json.dumps(self.report.anonymized().for_programs(), indent=2)
+        save_at(path, writing_text((content,), Privacy.USUAL), lambda text, _: self.buttons.hint(text))
 
     def _ask_for_file(self) -> None:
         kinds = (tr("JSON (*.json)"),)

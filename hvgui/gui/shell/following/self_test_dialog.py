@@ -14,7 +14,7 @@ from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import format_seconds
-from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.inventory.collector import find_powershell
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.gui.commands.context import CommandContext
@@ -37,7 +37,7 @@ from hvgui.gui.widgets.controls import (
     with_name,
 )
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
-from hvgui.gui.widgets.file_dialogs import ask_folder, ask_new_file, save_at
+from hvgui.gui.widgets.file_dialogs import ask_folder, ask_new_file, save_at, writing_text
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.real_cluster.steps.self_test.answer import summarize_report
@@ -279,11 +279,11 @@ class SelfTestDialog(SecondaryWindow):
         ask_new_file(self, tr("Save the report"), (tr("JSON (*.json)"),), self.save, proposed="hyper-v-check.json")
 
     def save(self, path: Path | str) -> None:
-        """Write the report."""
+        """Write the report, which has no names."""
         if self.report is None:
             return
-        content = self.report.as_json().encode()
-        save_at(path, lambda place: write_files_atomically({place: content}), lambda text, _: self.buttons.hint(text))
+        content = self.report.as_json()
+        save_at(path, writing_text((content,), Privacy.USUAL), lambda text, _: self.buttons.hint(text))
 
     # As a dialog
 

@@ -10,6 +10,8 @@ from PySide6.QtWidgets import QTreeWidgetItem
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.csv_files import write_csv
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.gui.commands.step_failures import StepOffer, list_step_failures
 from hvgui.gui.model.labels.real_steps import step_brief, step_state
 from hvgui.gui.style.icons import TONE_ICONS, icon
@@ -134,4 +136,5 @@ class StepsWindow(FormDialog):
         is_practice = self._bridge.following is not None and self._bridge.following.is_practice
         cluster = f"{self._bridge.name} (simulated)" if is_practice else self._bridge.name
         rows = list(step_rows(cluster, self.steps, self._clock))
-        save_at(path, partial(write_csv, rows=rows), self._context.window.show_message)
+        write = partial(write_csv, rows=rows, privacy=Privacy.PRIVATE, replaceable=any_file)
+        save_at(path, write, self._context.window.show_message)

@@ -11,6 +11,7 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.rules.storage.pool_health import drive_warning
 from hvgui.cluster.rules.versions import platform_product, platform_title
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, with_unique_parameters
 from hvgui.exchange.runbook.preflight import preflight_guards
@@ -47,6 +48,7 @@ def assembled_runbook(
         weak_drives=tuple(_weak_drive_warnings(before)),
         host_product=platform_product(before) if before.is_standalone else "",
         is_desktop=before.profile.is_desktop,
+        privacy=privacy_of_cluster(before),
     )
 
 

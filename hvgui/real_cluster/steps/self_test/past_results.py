@@ -11,6 +11,8 @@ import platformdirs
 
 from hvgui import __version__
 from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind, StepGoal
 from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.real_cluster.steps.gate import ChangeGate
@@ -42,7 +44,7 @@ def keep_result(computer: str, kind: RealStepKind, why_off: str) -> None:
     results = read_past_results(computer) | {kind.value: PastResult(__version__, why_off)}
     path = _path_of(computer)
     path.parent.mkdir(parents=True, exist_ok=True)
-    write_files_atomically({path: msgspec.json.encode(results)})
+    write_files_atomically({path: msgspec.json.encode(results)}, Privacy.USUAL, any_file)
 
 
 def withhold_failed_steps(gate: ChangeGate, following: FollowingStatus) -> None:

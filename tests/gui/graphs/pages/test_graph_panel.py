@@ -20,6 +20,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.exporting.export import save
@@ -209,7 +210,7 @@ def test_every_quantity_can_be_saved_as_a_table(qtbot: QtBot, tmp_path: Path, qu
     qtbot.addWidget(charts)
     chart = Chart(ChartStyle("Title", quantity, usual_lines("Cluster")), charts)
     chart.draw(Drawing(((np.array([1.0]), np.array([2.0])),), 0.0, 1.0))
-    save(charts, tmp_path / "graph.csv")
+    save(charts, tmp_path / "graph.csv", Privacy.USUAL)
     assert "Title,Cluster,1,2," in (tmp_path / "graph.csv").read_text(encoding="utf-8")
 
 

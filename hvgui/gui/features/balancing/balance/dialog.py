@@ -123,7 +123,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
         table = tr("Table (*.csv)")
         pictures = (tr("Picture (*.png)"), tr("Drawing (*.svg)"))
         menu.addAction(tr("Copy picture")).triggered.connect(lambda: copy_picture(cards))
-        self._add_saving(menu, tr("Save picture"), pictures, partial(export.save_cards, cards))
+        self._add_saving(menu, tr("Save picture"), pictures, partial(export.save_cards, self.job, cards))
         self._add_saving(menu, tr("Save migrations"), (table,), partial(export.save_moves, self.job))
         self._add_saving(menu, tr("Save loads of the nodes"), (table,), partial(export.save_nodes, self.job))
         self.save_button.setMenu(menu)

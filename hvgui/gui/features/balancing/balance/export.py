@@ -8,7 +8,9 @@ from pathlib import Path
 from PySide6.QtGui import QPainter
 
 from hvgui.cluster.results.balance_plan import BalancePlan, NodeBalance
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.csv_files import write_csv
+from hvgui.exchange.files.replacing import any_file
 from hvgui.gui.cards.painting import paint_cards
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.balancing.balance.job import BalanceJob
@@ -38,13 +40,13 @@ def save_moves(job: BalanceJob, path: Path) -> None:
                 "blackout_was_seconds": "" if result is None else f"{result.blackout_seconds:.3f}",
             }
         )
-    _write_rows(rows, path)
+    _write_rows(job, rows, path)
 
 
 def save_nodes(job: BalanceJob, path: Path) -> None:
     """Write the loads of the nodes before and after the plan as CSV. Raises OSError."""
     plan = job.draft.plan
-    _write_rows([] if plan is None else [_node_row(job, plan, node) for node in plan.nodes], path)
+    _write_rows(job, [] if plan is None else [_node_row(job, plan, node) for node in plan.nodes], path)
 
 
 def _node_row(job: BalanceJob, plan: BalancePlan, node: NodeBalance) -> dict[str, str]:
@@ -62,9 +64,9 @@ def _node_row(job: BalanceJob, plan: BalancePlan, node: NodeBalance) -> dict[str
     }
 
 
-def save_cards(cards: CardsView, path: Path) -> None:
+def save_cards(job: BalanceJob, cards: CardsView, path: Path) -> None:
     """Write the picture as PNG or SVG. It is painted anew, so that SVG gets shapes and text. Raises OSError."""
-    save_painting(cards.size(), partial(_paint, cards), cards.accessibleName(), path)
+    save_painting(cards.size(), partial(_paint, cards), cards.accessibleName(), path, privacy_of_cluster(job.cluster))
 
 
 def _paint(cards: CardsView, painter: QPainter) -> None:
@@ -72,8 +74,9 @@ def _paint(cards: CardsView, painter: QPainter) -> None:
     paint_cards(painter, cards.placed, cards.inks)
 
 
-def _write_rows(rows: list[dict[str, str]], path: Path) -> None:
-    write_csv(path, [tuple(rows[0]), *(tuple(row.values()) for row in rows)] if rows else [])
+def _write_rows(job: BalanceJob, rows: list[dict[str, str]], path: Path) -> None:
+    table = [tuple(rows[0]), *(tuple(row.values()) for row in rows)] if rows else []
+    write_csv(path, table, privacy_of_cluster(job.cluster), any_file)
 
 
 def _yes_or_no(is_so: bool) -> str:

@@ -14,6 +14,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import WhatIfReport
 from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.reports.what_if_report import title_of, what_if_html
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.cards.panels import page_color
@@ -81,7 +83,8 @@ class StudyExport(QObject):
 
     def _ask_table(self) -> None:
         if self._run.report is not None:
-            write = writing(_FIELDS, self._run.cluster, self._run.report.outcomes)
+            cluster = self._run.cluster
+            write = writing(_FIELDS, cluster, self._run.report.outcomes, privacy_of_cluster(cluster))
             save = partial(save_at, write=write, show_message=self._context.window.show_message)
             ask_new_file(self._answer, tr("Save table as"), (tr("Tables (*.csv)"),), save, name="save table")
 
@@ -101,7 +104,7 @@ class StudyExport(QObject):
             for part, top in ((band, 0), (self._answer, rest_top)):
                 part.render(painter, QPoint(0, top), renderFlags=QWidget.RenderFlag.DrawChildren)
 
-        save_painting(size, paint, self._answer.accessibleName(), path)
+        save_painting(size, paint, self._answer.accessibleName(), path, privacy_of_cluster(self._run.cluster))
 
     def _view(self) -> None:
         if self._run.report is not None and self._context.bridge is not None:
@@ -116,7 +119,8 @@ class StudyExport(QObject):
             return
 
         def write(_watch: Watch) -> str:
-            write_text_atomically(what_if_html(report, cluster, lab_caveat(cluster)), Path(path), DutyCycle())
+            page = what_if_html(report, cluster, lab_caveat(cluster))
+            write_text_atomically(page, Path(path), privacy_of_cluster(cluster), any_file, DutyCycle())
             return tr("The report was saved as {path}.", path=path)
 
         self._to_view = Path(path) if is_viewed else None

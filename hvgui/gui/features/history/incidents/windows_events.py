@@ -9,6 +9,7 @@ from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.history.incidents.evidence import selectable_label
 from hvgui.gui.features.history.incidents.moments import reading_remark
@@ -94,7 +95,8 @@ class WindowsEventList(PageBackground):
         """Write the listed events, oldest first, and report the result."""
         self._filtering.finish()
         events = list(self.model.newest())[::-1]
-        save_at(path, writing(EXPORTED_FIELDS, self.model.world, events), self.message_wanted.emit)
+        write = writing(EXPORTED_FIELDS, self.model.world, events, privacy_of_cluster(self._view.cluster))
+        save_at(path, write, self.message_wanted.emit)
 
     def showEvent(self, event: QShowEvent) -> None:
         super().showEvent(event)

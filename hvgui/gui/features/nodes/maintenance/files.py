@@ -13,14 +13,14 @@ from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
 from hvgui.exchange.export.plan import safe_file_name
-from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.reports.maintenance_report import maintenance_report
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, last_folder, save_at
+from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, last_folder, save_at, writing_text
 from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.gui.widgets.worker_thread import BackgroundWork, error_sentence
@@ -135,7 +135,8 @@ class PlanFiles(QObject):
             last_night=last_night,
             caveat=lab_caveat(planning.cluster),
         )
-        save_at(path, partial(write_text_atomically, (page,)), partial(self._on_saved, Path(path)))
+        write = writing_text((page,), privacy_of_cluster(planning.cluster))
+        save_at(path, write, partial(self._on_saved, Path(path)))
 
     def _on_saved(self, path: Path, sentence: str, tone: Tone) -> None:
         if tone is Rating.BAD:
