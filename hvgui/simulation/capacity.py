@@ -146,7 +146,7 @@ class LabCapacity:
 
         Without `force`, it only replaces such a report that this program has saved.
         """
-        _REPORTS.write({as_path("path", path): self.report().encode()}, self._privacy, force=force)
+        _REPORTS.save_files({as_path("path", path): self.report().encode()}, self._privacy, force=force)
 
     def __repr__(self) -> str:
         record = self._record

@@ -137,7 +137,7 @@ class LabHealth:
         Without `force`, it only replaces such a report that this program has saved.
         """
         files = {as_path("path", path): self.report().encode()}
-        _REPORTS.write(files, privacy_of_cluster(self._cluster), force=force)
+        _REPORTS.save_files(files, privacy_of_cluster(self._cluster), force=force)
 
     def _rows(self) -> list[tuple[str, ...]]:
         rows: list[tuple[str, ...]] = []

@@ -536,7 +536,7 @@ class LabMaintenancePlan:
         Without `force`, it only replaces such a report that this program has saved.
         """
         files = {as_path("path", path): self.report(lab_name).encode()}
-        _REPORTS.write(files, privacy_of_cluster(self.cluster), force=force)
+        _REPORTS.save_files(files, privacy_of_cluster(self.cluster), force=force)
 
     def runbook(self, lab_name: str = "") -> Runbook:
         """Return the steps for the real cluster, without a simulated failure. Raises LabError if it can't work."""

@@ -23,7 +23,7 @@ class OwnFiles:
     def __init__(self) -> None:
         self._digests: dict[Path, bytes] = {}
 
-    def write(self, files: Mapping[Path, bytes], privacy: Privacy, *, force: bool) -> None:
+    def save_files(self, files: Mapping[Path, bytes], privacy: Privacy, *, force: bool) -> None:
         """Write all of these files, or none. Raises OSError, which is a NotReplacedError if one has to stay."""
         try:
             write_files_atomically(files, privacy, any_file if as_flag("force", force) else self._why_kept)
@@ -46,6 +46,6 @@ _RUNBOOKS = OwnFiles()
 def save_own_runbook(runbook: Runbook, path: Path, *, force: bool) -> tuple[Path, Path]:
     """Write the script (`.ps1`) and its list of steps (`.html`), and return both. Raises OSError."""
     files = runbook_files(runbook, path.with_suffix(".ps1"))
-    _RUNBOOKS.write(files, runbook.privacy, force=force)
+    _RUNBOOKS.save_files(files, runbook.privacy, force=force)
     script, steps = files
     return script, steps

@@ -111,6 +111,13 @@ def test_file_that_has_changed_is_not_replaced(path: Path) -> None:
     assert history < history_of(path.with_name("mine.hvlab"))
 
 
+def test_force_replaces_a_file_that_has_changed(path: Path) -> None:
+    lab = continued(path)
+    path.write_bytes(b"no lab")
+    lab.save(path, force=True)
+    assert snapshot(Lab.open(path).world) == snapshot(lab.world)
+
+
 def test_looking_at_the_file_in_the_window_is_no_change(path: Path) -> None:
     lab = continued(path)
     with driven(path):

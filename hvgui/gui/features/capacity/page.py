@@ -16,7 +16,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.capacity import CapacityReport
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.gui.features.capacity.answers import CapacityAnswers
 from hvgui.gui.features.capacity.chart_panel import ChartPanel
 from hvgui.gui.features.capacity.dialogs import option_page, question_page
@@ -29,7 +29,7 @@ from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, vbox
-from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at, writing_text
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.message_banner import STEADY_LINES, MessageBanner
 from hvgui.lab.capacity.report import TOO_LITTLE_HISTORY
@@ -181,7 +181,7 @@ class CapacityPage(QWidget):
         if self.answers.report is not None:
             # The report is that of the moment of the click, even if the lab changes while the dialog is open.
             page = list(capacity_html(self.answers.report, self.answers.options, self._health.caveat))
-            write = partial(write_text_atomically, page)
+            write = writing_text(page, privacy_of_cluster(self._bridge.cluster))
             save = partial(save_at, write=write, show_message=self._context.window.show_message)
             ask_new_file(self._context.parent, tr("Save report"), (tr("Web page (*.html)"),), save, proposed="capacity")
 

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.building.sample_catalog import sample_infos
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.replacing import any_file
 from hvgui.gui.commands.command import (
     EDIT_MENU,
     FILE_MENU,
@@ -209,7 +211,9 @@ def _export_list(context: CommandContext) -> None:
 
     table = _visible_list(context)
     if table is not None:
-        write = partial(write_csv, rows=table.written())
+        write = partial(
+            write_csv, rows=table.written(), privacy=privacy_of_cluster(context.cluster), replaceable=any_file
+        )
         save = partial(save_at, write=write, show_message=context.window.show_message)
         name = f"{table.accessibleName()}.csv"
         ask_new_file(
