@@ -40,7 +40,7 @@ def state(lab: Lab) -> object:
 
 
 def reopened(lab: Lab, folder: Path) -> Lab:
-    lab.save(folder / "saved.hvlab")
+    lab.save(folder / "saved.hvlab", force=True)
     return Lab.open(folder / "saved.hvlab")
 
 

@@ -62,7 +62,7 @@ def is_write_protected(path: Path) -> bool:
         mode = path.stat().st_mode
     except (OSError, ValueError):
         return False
-    return not mode & _WRITE_BITS or _denies_writing(path)
+    return stat.S_ISREG(mode) and (not mode & _WRITE_BITS or _denies_writing(path))
 
 
 if sys.platform == "win32":

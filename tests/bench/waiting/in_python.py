@@ -9,6 +9,7 @@ import os
 import resource
 import time
 from contextlib import suppress
+from pathlib import Path
 
 from .inputs import GIB, IMPORTED
 from .rows import digest, peak_mb, plain, report
@@ -19,6 +20,12 @@ def actors(lab):
     source, target, *_, drained = lab.nodes
     vm = min((vm for vm in lab.vms_on(source) if vm.memory_bytes >= 2 * GIB), key=lambda vm: (vm.memory_bytes, vm.id))
     return vm.name, target.name, drained.name
+
+
+def _save_anew(lab, name: str) -> None:
+    """Earlier releases, which are measured too, don't know `force`."""
+    Path(name).unlink(missing_ok=True)
+    lab.save(name)
 
 
 def add_history(name: str) -> None:
@@ -32,7 +39,7 @@ def add_history(name: str) -> None:
         lab.run(hours=2)
     lab.crash(nodes[-1].name)
     lab.run(hours=2)
-    lab.save(f"{name}-used.hvlab")
+    _save_anew(lab, f"{name}-used.hvlab")
 
 
 def first_night(lab) -> None:
@@ -83,7 +90,7 @@ def python_features(name: str) -> dict:
         "memory": lambda lab, vm, *_: lab.forecast("set-memory", vm=vm, memory={"weight": 8000}),
     }
     features = {"open": (lambda: None, lambda _: len(opened().vms))}
-    features["save"] = (opened, lambda lab: lab.save("out.hvlab"))
+    features["save"] = (opened, lambda lab: _save_anew(lab, "out.hvlab"))
     for job, ask in jobs.items():
         features[job] = (opened, lambda lab, ask=ask: ask(lab, *actors(lab)))
         features[f"{job}-busy"] = (draining, features[job][1])

@@ -173,7 +173,7 @@ def test_rehearsal_in_python_does_what_the_plan_said(tmp_path: Path) -> None:
     with pytest.raises(LabError, match="has already started"):
         lab.rehearse(plan)
     plan.save_report(tmp_path / "plan.html")
-    with pytest.raises(LabError, match="its list of steps would replace"):
+    with pytest.raises(LabError, match=r"plan\.html because it already exists"):
         plan.save_runbook(tmp_path / "plan.ps1")
     assert [path.name for path in plan.save_runbook(tmp_path / "night.ps1")] == ["night.ps1", "night.html"]
     assert plan.runbook().seconds == pytest.approx(plan.duration_seconds)

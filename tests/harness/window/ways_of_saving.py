@@ -183,6 +183,11 @@ def _steps(source: WindowSource, path: Path) -> None:
     window.close()
 
 
+def _followed_events(source: WindowSource, path: Path) -> None:
+    window = source.followed.window
+    EventPane(window.context.bridge, window).export_to(str(path))
+
+
 def _connection_check(source: WindowSource, path: Path) -> None:
     window = ConnectionCheckWindow(source.app.window, lambda told: CheckedCluster().check("PRACTICE", told))
     window.open()
@@ -280,6 +285,7 @@ WINDOW_WAYS = {
     "incidents": _way("a.html", _incidents, "features/history/incidents/report.py:ask_report_file"),
     "list": _way("a.csv", _list, "shell/menus/window_commands.py:_export_list"),
     "events": _way("a.csv", _events, "features/history/event_log.py:EventPane.export_to"),
+    "events of a followed cluster": _way("a.csv", _followed_events, readers=Readers.OWNER),
     "events of Windows": _way(
         "a.csv", _windows_events, "features/history/incidents/windows_events.py:WindowsEventList.export_to"
     ),

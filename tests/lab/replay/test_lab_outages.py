@@ -8,6 +8,7 @@ from hvgui.cluster.results.incident import EvidenceSource, IncidentEvidence, VmR
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.failures.trial import outages_in
+from hvgui.lab.file.new_paths import free_path
 from hvgui.lab.messages.errors import RestoreCanceledError
 from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayOutcome, ReplayQuestion
 from hvgui.lab.replay.answers import what_would_have_helped, write_replay_lab
@@ -59,7 +60,7 @@ class Trainer:
 
     def replay(self, precaution=None):
         source, question = self._asked(None)
-        path = self.session.path.with_name("replay.hvlab")
+        path = free_path(self.session.path.parent, "Replay")
         return write_replay_lab(source, lambda _: None, question, ReplayLabOrder("Replay", precaution), path)
 
 

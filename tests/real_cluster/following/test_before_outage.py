@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentKind
+from hvgui.lab.file.new_paths import free_path
 from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayOutcome, ReplayQuestion
 from hvgui.lab.replay.answers import what_would_have_helped, write_replay_lab
 from hvgui.real_cluster.following.session import FollowedSession
@@ -55,7 +56,7 @@ class Watcher:
         return what_would_have_helped(*self._asked(account))
 
     def replay(self, precaution=None):
-        path = self.session.path.with_name("replay.hvlab")
+        path = free_path(self.session.path.parent, "Replay")
         return write_replay_lab(*self._asked(None), ReplayLabOrder("Replay", precaution), path)
 
 

@@ -30,6 +30,10 @@ def test_report_is_saved_where_the_user_says_and_opens(
     page.file.value = tmp_path / "missing" / "ours"
     page.recheck()
     assert page.why_not() == "The folder doesn't exist."
+    (tmp_path / "protected.html").touch(0o444)
+    page.file.value = tmp_path / "protected"
+    page.recheck()
+    assert page.why_not() == "Can't write protected.html because it's write-protected."
     page.file.value = tmp_path / "ours"
     page.recheck()
     press(qtbot, dialog)
