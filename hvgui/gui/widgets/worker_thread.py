@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from PySide6.QtCore import QObject, Signal
 
-from hvgui.exchange.files.replacing import KeptFileError
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
 
@@ -182,7 +181,8 @@ def calculate_for(
 
 def error_sentence(error: BaseException) -> str:
     """Return an error as a sentence."""
-    from hvgui.exchange.vhd.errors import StoppedError, VhdError  # noqa: PLC0415  the start page needs this module
+    from hvgui.exchange.files.replacing import KeptFileError  # noqa: PLC0415  the start page needs this module
+    from hvgui.exchange.vhd.errors import StoppedError, VhdError  # noqa: PLC0415
     from hvgui.requests.core.problems import capitalized  # noqa: PLC0415
 
     if isinstance(error, StoppedError):
