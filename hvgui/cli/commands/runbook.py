@@ -42,7 +42,7 @@ from hvgui.exchange.runbook.transcript import (
     read_transcripts,
     total_seconds,
 )
-from hvgui.lab.batch.runbook import NoStepsError, runbook_of
+from hvgui.lab.batch.runbook import LostStepsError, NoStepsError, runbook_of
 from hvgui.lab.messages.errors import LabError
 
 _FORECAST_KEYS = ("seconds", "interruption_seconds", "moves", "range_seconds")
@@ -73,7 +73,8 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
               night (with --compare; null unless nodes were maintained): cluster, began, is_complete, is_upgrade,
                 summary, notes, install_seconds and restart_seconds (for the next plan; null if unknown),
                 phases (node, phase, forecast_seconds, seconds, result, start_seconds)
-            The lab isn't changed. With --compare, the exit code is 1 if a step failed or didn't end.
+            The lab isn't changed. The exit code is 1 if steps of an older lab can't be replayed, and with --compare
+            if a step failed or didn't end.
 
             """
         )
@@ -131,6 +132,9 @@ def run_runbook(options: argparse.Namespace) -> int:
         full_runbook = _read_runbook(options)
         rows = compare_transcript(full_runbook, transcript) if transcript else ()
         night = night_of(transcript) if transcript else None
+    except LostStepsError as error:
+        print_error(str(error))
+        return FAILURE
     except (LabError, TranscriptError) as error:
         raise BadInputError(str(error)) from None
     runbook = full_runbook.only(options.steps) if full_runbook is not None and options.steps else full_runbook
@@ -142,8 +146,10 @@ def run_runbook(options: argparse.Namespace) -> int:
         raise BadInputError(f"{source_file} doesn't contain this step. To list all steps, leave out --steps.")
     if script is not None and runbook is not None:
         write_outputs(runbook_files(runbook, script))
+    lacks_steps = False
     if runbook is not None and uses_runbook:
-        for warning in runbook.missing_steps:
+        lacks_steps = bool(runbook.early_end)
+        for warning in filter(None, (runbook.early_end, *runbook.missing_steps)):
             print_error(warning)
     if options.json:
         print_json(_json_value(runbook, rows, night))
@@ -154,9 +160,8 @@ def run_runbook(options: argparse.Namespace) -> int:
             print_lines(_comparison_lines(rows, None if options.steps else night))
         if outputs:
             print_line(f"The runbook was saved as {outputs[0]}, and the list of its steps as {outputs[1]}.")
-    if any(row.result in (StepResult.FAILED, StepResult.NOT_FINISHED) for row in rows):
-        return FAILURE
-    return SUCCESS
+    has_failed = any(row.result in (StepResult.FAILED, StepResult.NOT_FINISHED) for row in rows)
+    return FAILURE if lacks_steps or has_failed else SUCCESS
 
 
 def _read_runbook(options: argparse.Namespace) -> Runbook | None:

@@ -323,7 +323,7 @@ class Runbook(msgspec.Struct, frozen=True):
     is_desktop: bool = False
     """Whether that host has Windows 10 or 11."""
     early_end: str = ""
-    """The entry of `left_out` that says why the runbook ends before the rehearsal did. Empty: there is none."""
+    """The entry of `left_out` that says why steps of an older lab are missing. Empty: there is none."""
 
     @property
     def is_standalone(self) -> bool:

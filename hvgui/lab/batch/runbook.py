@@ -34,6 +34,10 @@ class NoStepsError(LabError):
     """Nothing was done in a lab that a runbook could repeat."""
 
 
+class LostStepsError(NoStepsError):
+    """This version of hvgui can't repeat any of the steps that another one has rehearsed."""
+
+
 def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0) -> Runbook:
     """Return the runbook for the current branch, without undone requests. `until_ns`: the present time of an open lab.
 
@@ -124,29 +128,34 @@ def _replay_parts(parts: list[HistoryPart], until_ns: int, watcher: Watcher | No
     ends_ns = [*(part.world.now_ns for part in parts[1:]), max(until_ns, world.now_ns)]
     steps: list[RunbookStep] = []
     left_out: list[str] = []
+    early_end = ""
     nodes = RealNodes(before)
     for part, end_ns in zip(parts, ends_ns, strict=True):
         replay = RunbookReplay(part.world, watcher, ends_ns[-1], before, nodes)
         start = part.world.fork() if part.is_older else None
-        count = replay.go_through(part, end_ns, continues=part is not parts[-1])
+        # What another version had finished may take longer in this one.
+        count = replay.go_through(part, end_ns, continues=part.is_older)
         if start is not None:
             endangered = list(find_endangered(part.commands[count:], replay.not_simulated, parts[1:]))
-            if end := find_early_end(start, part.commands[:count], endangered, replay.watch):
+            if end := find_early_end(start, replace(part, commands=part.commands[:count]), endangered, replay.watch):
                 return _replay_up_to(end, replace(part, world=start), watcher)
         steps += replay.steps()
         left_out += replay.left_out
+        early_end = early_end or replay.early_end
+    if early_end and not steps:
+        raise LostStepsError(f"No steps are left for a runbook. {early_end}")
     runbook = assembled_runbook(before, world.cluster, steps, left_out, replay)
-    return replace(runbook, unfinished=tuple(replay.unfinished))
+    return replace(runbook, unfinished=tuple(replay.unfinished), early_end=early_end)
 
 
 def _replay_up_to(end: EarlyEnd, part: HistoryPart, watcher: Watcher | None) -> Runbook:
-    """Return the runbook of the commands before an early end. Raises NoStepsError if they have no steps."""
+    """Return the runbook of the commands before an early end. Raises LostStepsError if they have no steps."""
     before = part.world.cluster.fork()
     end_ns = part.commands[end.command_count].time_ns
     replay = RunbookReplay(part.world, watcher, end_ns, before, RealNodes(before))
     replay.go_through(replace(part, commands=part.commands[: end.command_count]), end_ns, continues=True)
     steps = list(replay.steps())
     if not steps:
-        raise NoStepsError(f"No steps are left for a runbook. {end.sentence}")
+        raise LostStepsError(f"No steps are left for a runbook. {end.sentence}")
     runbook = assembled_runbook(before, part.world.cluster, steps, [end.sentence, *replay.left_out], replay)
     return replace(runbook, early_end=end.sentence)

@@ -3,7 +3,8 @@
 Begin with `schema.py`, which describes the format. `opening.py` creates and resumes a lab. `autosave.py` decides what
 is saved and when, `lab_file.py` is the one writer, and `reading.py` restores a moment. `branches.py` and `moments.py`
 serve undo, and `metric_chunks.py` and `metric_history.py` the graphs. `upgrade.py` converts older files, and
-`salvage.py` recovers damaged ones. `appending.py` saves a lab that a program has opened.
+`salvage.py` recovers damaged ones. `appending.py` saves a lab that a program has opened. `recalculation.py` and
+`older_commands.py` replay what another version has simulated.
 
 Terms:
 - A *command* is an accepted request with its time. The *journal* is the list of all commands.

@@ -112,6 +112,12 @@ def calculated_anew(mark: str) -> tuple[Problem, ...]:
     return ()
 
 
+def undo_drops(title: str) -> Problem:
+    """Return the problem that an undo would also take back an earlier command."""
+    text = f'Can\'t undo, because this version of hvgui refuses the earlier command "{title}", which would be lost too.'
+    return Problem("undo-drops-command", text, "Reverse the change by hand instead.")
+
+
 def cannot_restore(error: Exception) -> Problem:
     """Return the problem that another moment of the lab can't be restored."""
     return Problem("past-unreachable", str(error), "The lab stays at the current moment.")

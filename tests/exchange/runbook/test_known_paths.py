@@ -25,7 +25,7 @@ from hvgui.exchange.runbook.clipboard_script import copied_requests
 from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
 from hvgui.exchange.runbook.steps import step_of
 from hvgui.lab.batch.runbook import runbook_of
-from hvgui.lab.batch.runbook_making.legacy_paths import trust_imported_paths
+from hvgui.lab.file.legacy_paths import trust_imported_paths
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disks.disk_plan import ExistingDisk, NewDisk
 from hvgui.requests.core.powershell import commands_of

@@ -6,10 +6,11 @@ import sqlite3
 
 import msgspec
 
+from hvgui.cluster.records.events import Event
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.file import branches
-from hvgui.lab.file.reading import LoggedRequest, commands_of
+from hvgui.lab.file.reading import LoggedRequest, commands_of, last_events
 from hvgui.lab.file.schema import decompress_state, last_older_state
 from hvgui.lab.messages.errors import LabError
 
@@ -21,6 +22,8 @@ class HistoryPart(msgspec.Struct):
     commands: list[LoggedRequest]
     is_older: bool
     """Whether another version of hvgui simulated it, so that a replay may turn out differently."""
+    stored_events: tuple[Event, ...] = ()
+    """For an older part: the events from its beginning on."""
 
 
 def history_parts(connection: sqlite3.Connection, line: branches.Line) -> list[HistoryPart]:
@@ -41,7 +44,9 @@ def history_parts(connection: sqlite3.Connection, line: branches.Line) -> list[H
         world = saved_world.restore(state)
         later_commands = commands_of(connection, line, included_command, world.now_ns)
         commands = [command for command in later_commands if command.number <= last_command]
-        parts.append(HistoryPart(world, commands, is_older=bool(last_older) and not parts))
+        is_older = bool(last_older) and not parts
+        events = last_events(connection, line, branches.NO_LIMIT, from_ns=world.now_ns) if is_older and commands else ()
+        parts.append(HistoryPart(world, commands, is_older, events))
     if not parts:
         raise LabError("it doesn't contain a saved cluster state.")
     return parts
