@@ -181,7 +181,7 @@ def _add_settings(parser: argparse.ArgumentParser) -> None:
     add("--transport", choices=_choice_names("transport"), help="first set the performance option of live migrations")
     add("--smb-limit-percent", type=_parse_number, metavar="N", help="first set their bandwidth limit with SMB")
     add("--repair-speed", choices=_choice_names("repair_speed"), help="first set the speed of storage repairs")
-    add("--live-migrate-all", action="store_true", help="first set drains to live-migrate VMs that they would save")
+    add("--live-migrate-all", action="store_true", help="for this night, live-migrate VMs that drains would save")
     add("--turn-off-balancing", action="store_true", help="first turn off the cluster's VM load balancing")
     add("--eject-isos", action="store_true", help="first eject ISO files on local disks, which keep VMs from moving")
 

@@ -1,11 +1,12 @@
 """Adds the step that restores the settings which a maintenance plan changes only for its night.
 
-The script saves the values that the real cluster had, because the lab may only have assumed them. Changes that let VMs
-move without an interruption are repairs, and aren't restored.
+The script saves the values that the real cluster had, because the lab may only have assumed them. An ejected disc isn't
+inserted again, because its file is on a node that the VM may have left.
 """
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -13,11 +14,13 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.runbook import guards
-from hvgui.exchange.runbook.plan import RunbookStep, constant_assignments
+from hvgui.exchange.runbook.plan import RunbookStep, constant_assignments, with_roles_by_id
 from hvgui.exchange.runbook.request_registry import RequestRegistry
+from hvgui.exchange.runbook.step_parts import role_ids
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
-from hvgui.requests.core.powershell import commands_of, quoted
+from hvgui.requests.core.powershell import commands_of, get_vm_resource, quoted
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetMoveType
 from hvgui.requests.migration.settings import SetMigrationSettings, host_settings, smb_limit_of
 from hvgui.requests.storage.pool import SetRepairSpeed
 
@@ -39,17 +42,21 @@ def with_settings_set_back(
     steps: Sequence[RunbookStep], requests: Sequence[Request], cluster: Cluster
 ) -> list[RunbookStep]:
     """Return the steps of a plan, with a last one that sets back what its requests change for the night."""
-    by_title = {request.title(cluster): list(_SETTINGS.of(request, cluster)) for request in requests}
+    # VMs can have the same name, and their steps the same title.
+    by_title = defaultdict[str, list[_NightSetting]](list)
+    for request in requests:
+        by_title[request.title(cluster)] += _SETTINGS.of(request, cluster)
     new_steps = []
     changed = list[_NightSetting]()
     for step in steps:
-        settings = by_title.get(step.title, [])
+        settings = by_title.pop(step.title, [])
         changed += settings
         new_steps.append(replace(step, run=(*(_call("Save", setting) for setting in settings), *step.run)))
     if changed:
         run = tuple(f"{_call('Restore', setting)} {{ {setting.command} }}" for setting in changed)
         new_steps.append(RunbookStep(SET_BACK_TITLE, run, after=tuple(_call("Assert", setting) for setting in changed)))
-    return new_steps
+    roles = role_ids(cluster, (request.named_vm for request in requests))
+    return [with_roles_by_id(step, roles) for step in new_steps]
 
 
 def _call(verb: str, setting: _NightSetting) -> str:
@@ -75,6 +82,23 @@ def _host_settings(request: SetMigrationSettings, cluster: Cluster) -> Iterator[
             limit = f"SmbBandwidthLimit -CimSession {host} -Category LiveMigration"
             command = f"if ($Value) {{ Set-{limit} -BytesPerSecond $Value }} else {{ Remove-{limit} -Confirm:$false }}"
             yield _NightSetting(f"The SMB limit of {node.name}", f"([long] ({limits}).BytesPerSecond)", command)
+
+
+@_SETTINGS.register(SetMigrationSettings)
+def _move_type_threshold(request: SetMigrationSettings, _cluster: Cluster) -> Iterator[_NightSetting]:
+    if request.move_type_threshold is not None:
+        yield _cluster_parameter("MoveTypeThreshold", guards.VM_TYPE, "MoveTypeThreshold")
+
+
+@_SETTINGS.register(SetMoveType)
+def _move_type(request: SetMoveType, cluster: Cluster) -> Iterator[_NightSetting]:
+    name = f"DefaultMoveType of {cluster.vms[request.vm].role_name}"
+    yield _cluster_parameter(name, get_vm_resource(cluster, request.vm), "DefaultMoveType")
+
+
+def _cluster_parameter(name: str, lookup: str, parameter: str) -> _NightSetting:
+    command = f"{lookup} | Set-ClusterParameter -Multiple @{{ {parameter} = $Value }}"
+    return _NightSetting(name, guards.parameter_of(lookup, parameter), command)
 
 
 @_SETTINGS.register(SetRepairSpeed)

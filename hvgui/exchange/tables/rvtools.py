@@ -67,6 +67,31 @@ _STANDARD_VINFO_COLUMN = re.compile(
     r"(?:log|snapshot)directory|datacenter|customizationinfo|guestdetaileddata|smbiosuuid"
 )
 """The columns that RVTools writes and that don't change what a VM needs. Any other one may."""
+_STANDARD_SHEETS = frozenset(
+    f"v{name}"
+    for names in (
+        "info cpu memory disk partition network cd usb floppy snapshot tool source rp cluster",
+        "host hba nic switch port datastore multipath license fileinfo health metadata",
+    )
+    for name in names.split()
+)
+"""As `sheet_names` writes them."""
+_HEADINGS_OF_EXPORTS = (
+    {"visdkserver"},
+    {"visdkuuid"},
+    {"vm", "powerstate"},
+    {"vm", "vmuuid"},
+    {"vm", "vmid"},
+    {"vm", "cpus"},
+    {"vm", "capacitymib"},
+    {"vm", "capacitymb"},
+    {"vmname", "uuid"},
+    {"vmname", "moid"},
+    {"host", "#memory"},
+    {"name", "capacitymib", "freemib"},
+    {"name", "capacitymb", "freemb"},
+)
+"""A sheet of an export has all headings of one of these sets."""
 
 HOST_HEADINGS = (
     "Host",
@@ -111,6 +136,16 @@ def is_vinfo(headings: Sequence[str]) -> bool:
     """Whether a table has vInfo's own columns, whatever it is called."""
     keys = {heading_key(heading) for heading in headings}
     return {"vm", "powerstate", "template"} <= keys or "vinfovmname" in keys
+
+
+def is_sheet_of_export(table: SourceTable) -> bool:
+    """Return whether a table has both the name and the headings of a sheet of an export."""
+    sheet = next(iter(_sheets_among([table.name])), "")
+    if sheet not in _STANDARD_SHEETS:
+        return False
+    keys = {heading_key(heading) for heading in table.headings}
+    has_database_names = sum(key.startswith(sheet) for key in keys) > len(keys) / 2
+    return has_database_names or any(headings <= keys for headings in _HEADINGS_OF_EXPORTS)
 
 
 def is_rvtools(tables: Tables) -> bool:

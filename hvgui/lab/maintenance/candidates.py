@@ -100,7 +100,7 @@ class Candidates:
         cluster = self._cluster
         has_settings = capabilities(cluster.profile).functional_level and not self._choices.live_migrates_all
         if has_settings and any(is_interrupted_by_settings(cluster, cluster.vms[vm]) for vm in vms):
-            effect = "Drains live-migrate VMs of every priority and move type from then on."
+            effect = "Drains live-migrate VMs of every priority and move type during this night."
             yield Alternative("Use live migration", replace(self._choices, live_migrates_all=True), effect)
 
     def _ejecting(self, vms: Iterable[VmId]) -> Iterator[Alternative]:

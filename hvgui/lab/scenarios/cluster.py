@@ -68,6 +68,7 @@ def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: P
     record = msgspec.structs.replace(record, links=_read_links(root, record))
     without_vms = pool.with_volumes(record)
     record = read_vms(root, without_vms, adding=adding, seed=seed)
+    pool.check_stated_sizes(record)
     root.notes.extend(_describe_enlarged_volumes(without_vms, record))
     if platform is not None:
         record = on_release(record, read_profile(root, record.profile, platform))

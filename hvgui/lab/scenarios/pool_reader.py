@@ -26,7 +26,7 @@ from hvgui.cluster.rules.storage import pool_capacity
 from hvgui.cluster.rules.storage.pool_health import pool_volume_name
 from hvgui.cluster.rules.storage.thin_volumes import why_not_thin
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
-from hvgui.cluster.values.units import GIB, TIB, format_bytes
+from hvgui.cluster.values.units import GIB, TIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import ClusterBuilder, with_pool
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, STORAGE_KINDS, LabPlan
 from hvgui.exchange.building.new_lab import drives_of, pool_plan_problems
@@ -55,6 +55,8 @@ class PoolReader:
         self._resiliencies: dict[LunId, tuple[Resiliency | None, float | None, Table]] = {}
         """For each volume that has a table: the resiliency and the mirror share that it gives, and the table."""
         self._thin: dict[LunId, bool] = {}
+        self._stated_sizes: dict[LunId, tuple[int, Table]] = {}
+        """For each volume whose size a table gives: that size in bytes, and the table."""
         self._known_nodes = set() if base is None else {node.id for node in base.nodes}
         self._known_luns = {} if base is None else {lun.id: lun for lun in base.luns}
 
@@ -86,10 +88,23 @@ class PoolReader:
             for volume in volumes:
                 if is_thin is not None:
                     self._thin[volume.lun] = is_thin
+                if size is not None:
+                    self._stated_sizes[volume.lun] = size, table
                 _change_volume(table, cluster, volume, size)
                 self._resiliencies[volume.lun] = given
             table.close()
         return cluster.record()
+
+    def check_stated_sizes(self, record: ClusterRecord) -> None:
+        """Raise ScenarioError if the VMs have filled a volume beyond the size that the scenario gives it."""
+        for volume in record.volumes:
+            if volume.lun not in self._stated_sizes:
+                continue
+            stated_bytes, table = self._stated_sizes[volume.lun]
+            if volume.size_bytes > stated_bytes:
+                needed, stated = format_compared_bytes(volume.used_bytes, stated_bytes)
+                text = f"the files on {volume.name} need {needed}, but its size is {stated}."
+                raise table.error(f"{text} Use a larger size, or store some of them elsewhere.", "size")
 
     def with_pool(self, record: ClusterRecord) -> ClusterRecord:
         """Return the finished cluster with its pool. Raises ScenarioError if it can't have it."""
