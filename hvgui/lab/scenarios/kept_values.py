@@ -15,11 +15,16 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetGroupSet, SetOwners
 from hvgui.requests.failover.fault_domains import SetFaultDomain, SetSanFaultDomain
 from hvgui.requests.failover.quorum import SetQuorum
+from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.nodes.correct_hardware import CorrectNodeProcessors
+from hvgui.requests.nodes.servers import ReplaceProcessors
+from hvgui.requests.storage.guest_disks import ChangeDriveLetter
+from hvgui.requests.storage.sans import SetSanNetwork
 from hvgui.requests.vms.gpus import SetGpus
 from hvgui.requests.vms.settings import SetAutomaticActions
 
@@ -43,10 +48,33 @@ def kept_values(kind: type[Request], given: Values, record: ClusterRecord, vm: V
         return asdict(vm.automatic)
     if vm is not None and kind is SetOwners:
         return {"preferred": vm.preferred_owners, "possible": vm.possible_owners}
+    if vm is not None and kind is ChangeDriveLetter:
+        return _access_paths(given, vm)
     if kind in _OF_OTHER_OBJECTS:
         key_field, present_values = _OF_OTHER_OBJECTS[kind]
         return present_values(given[key_field], record) if key_field in given else {}
     return {} if vm is None else {field: getattr(vm, setting) for field, setting in KEPT_OF_VM.items()}
+
+
+def keeps_values(kind: type[Request]) -> bool:
+    """Return whether a request that isn't named for a setting has values that it keeps."""
+    return kind is ChangeDriveLetter or kind in _OF_OTHER_OBJECTS
+
+
+def _access_paths(given: Values, vm: VirtualMachine) -> Values:
+    if "number_on_disk" not in given:
+        return {}
+    partition = ChangeDriveLetter(vm.id, given["slot"], given["number_on_disk"]).partition_in(vm)
+    return {} if partition is None else {"letter": partition.letter, "mount_path": partition.mount_path}
+
+
+def _accepted_risk(finding: str, record: ClusterRecord) -> Values:
+    risk = record.accepted_risks.of(finding)
+    return {} if risk is None else {"note": risk.note, "severity": HealthSeverity(risk.severity)}
+
+
+def _network_of_san(san_id: int, record: ClusterRecord) -> Values:
+    return {"network": next(san for san in record.sans if san.id == san_id).network}
 
 
 def _node(node_id: int, record: ClusterRecord) -> Node:
@@ -62,6 +90,12 @@ def _gpus(node_id: int, record: ClusterRecord) -> Values:
 
 def _processors(node_id: int, record: ClusterRecord) -> Values:
     return {"uses_slat": _node(node_id, record).processor.slat}
+
+
+def _slat_setting(node_id: int, record: ClusterRecord) -> Values:
+    """Old processors that lack SLAT say nothing of the firmware's setting."""
+    processor = _node(node_id, record).processor
+    return {"uses_slat": processor.slat} if processor.supports_slat else {}
 
 
 def _place_of_node(node_id: int, record: ClusterRecord) -> Values:
@@ -96,6 +130,9 @@ def _witness(model: QuorumModel, record: ClusterRecord) -> Values:
 _OF_OTHER_OBJECTS: dict[type[Request], tuple[str, Callable[[Any, ClusterRecord], Values]]] = {
     SetGpus: ("node", _gpus),
     CorrectNodeProcessors: ("node", _processors),
+    ReplaceProcessors: ("node", _slat_setting),
+    AcceptRisk: ("finding", _accepted_risk),
+    SetSanNetwork: ("san", _network_of_san),
     SetFaultDomain: ("node", _place_of_node),
     SetSanFaultDomain: ("san", _place_of_san),
     SetGroupSet: ("name", _group_set),

@@ -94,6 +94,7 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
     """Set the possible owners of a VM, and its preferred owners in their order; an empty list sets no limit."""
 
     title_text = "Set the owners of {vm}"
+    needs_one_of = ("preferred", "possible")
 
     preferred: tuple[NodeId, ...] = ()
     possible: tuple[NodeId, ...] | None = None

@@ -201,13 +201,20 @@ class PartitionRequest(GuestDiskRequest, frozen=True):
         """Return the problems that only this request has."""
         raise NotImplementedError
 
+    def partition_in(self, vm: VirtualMachine) -> Partition | None:
+        """Return the request's partition, if the VM has it."""
+        disk = disk_at(vm, self.slot)
+        if disk is None or not 1 <= self.number_on_disk <= len(disk.contents.partitions):
+            return None
+        return disk.contents.partitions[self.number_on_disk - 1]
+
     def partition_text(self, cluster: Cluster) -> str:
         """Return the volume in words."""
         vm = cluster.vms.get(self.vm)
-        disk = None if vm is None else disk_at(vm, self.slot)
-        if disk is None or not 1 <= self.number_on_disk <= len(disk.contents.partitions):
+        part = None if vm is None else self.partition_in(vm)
+        if part is None:
             return f"partition {self.number_on_disk} of {self.disk_name(cluster)}"
-        return f"{_partition_name(disk.contents.partitions[self.number_on_disk - 1])} of {vm_name(cluster, self.vm)}"
+        return f"{_partition_name(part)} of {vm_name(cluster, self.vm)}"
 
 
 class FormatPartition(PartitionRequest, frozen=True, tag="format-partition"):
@@ -239,7 +246,9 @@ class FormatPartition(PartitionRequest, frozen=True, tag="format-partition"):
 
 
 class ChangeDriveLetter(PartitionRequest, frozen=True, tag="change-drive-letter"):
-    """Change the drive letter or mount folder of a volume inside a guest, or remove both."""
+    """Change the drive letter or mount folder of a volume inside a guest; an empty value removes one."""
+
+    needs_one_of = ("letter", "mount_path")
 
     letter: str = ""
     mount_path: str = ""

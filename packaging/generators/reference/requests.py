@@ -162,7 +162,7 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
         other_key = "payload" if "payload" in read_keys else kind.may_be_omitted.get(field.name)
         for key, expected in read_keys.items():
             words = expected or _TABLES[key]
-            is_required = key in needed_keys
+            is_required = key in needed_keys or kind.needs_one_of == (field.name,)
             if is_required and other_key:
                 # Another key can stand in for it, so it isn't bold.
                 words += f", required unless `{other_key}` is given"

@@ -156,7 +156,7 @@ def removed_adapter_limits(request: RemoveAdapter, _cluster: Cluster, vm: Virtua
 
 def notes_limits(request: SetNotes, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Allow only notes that a reading has whole."""
-    if max(len(request.notes), len(vm.notes)) >= LONGEST_NOTE:
+    if max(len(request.notes_after(vm.notes)), len(vm.notes)) >= LONGEST_NOTE:
         yield only_as_runbook(f"change notes of {LONGEST_NOTE:,} characters or more")
 
 
