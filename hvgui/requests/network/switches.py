@@ -172,7 +172,8 @@ class SetSwitch(JoinedRequest, frozen=True, tag="set-switch"):
         wanted = {field: getattr(self, field) for field in ("name", "kind", "team", "host_shares", "host_vlan")}
         changed = replace(before, **{field: value for field, value in wanted.items() if value is not None})
         if changed.kind is not SwitchKind.EXTERNAL:
-            return replace(changed, network=None, team=self.team or (), host_vlan=self.host_vlan or 0)
+            host_vlan = changed.host_vlan if changed.kind is before.kind else self.host_vlan or 0
+            return replace(changed, network=None, team=self.team or (), host_vlan=host_vlan)
         if self.network is None:
             return changed
         return replace(changed, network=self.network)

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.balancing import BalancerMode
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.storage_pool import RepairSpeed
+from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.engine.new_world import new_world
@@ -21,6 +22,7 @@ from hvgui.exchange.runbook.temporary_settings import SET_BACK_TITLE
 from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetMoveType
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.nodes.maintenance import PatchNodes, UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
@@ -174,3 +176,21 @@ def test_settings_of_the_night_are_set_back_in_a_continued_run(release: str, mor
     run = real.run()
     assert (run.code, runbook.steps[-1].title, differences(real.state(), before)) == (0, SET_BACK_TITLE, {}), run.said
     assert real.state()["pool"]["VirtualDiskRepairQueueDepth"] == before["pool"]["VirtualDiskRepairQueueDepth"]
+
+
+def test_move_types_and_their_threshold_are_set_back(real: MockCluster) -> None:
+    record = night_record("2019", 2)
+    vms = (replace(record.vms[0], move_type=MoveType.QUICK), *record.vms[1:])
+    world = new_world(replace(record, vms=vms, migration=replace(record.migration, move_type_threshold=2000)), 1)
+    requests = [
+        SetMigrationSettings(move_type_threshold=0),
+        SetMoveType(vms[0].id, MoveType.LIVE),
+        PatchNodes((NODE2,)),
+    ]
+    before = state_of(world.cluster)
+    script = rehearsal_of(POOL)._replace(runbook=runbook_of_plan(saved_world.snapshot(world), 0, requests)).script
+    check_powershell(script, "2019")
+    real.begin(before, script, "2019")
+    run = real.run()
+    assert (run.code, differences(real.state(), before)) == (0, {}), run.said
+    assert run.commands.count("Set-ClusterParameter") == 4

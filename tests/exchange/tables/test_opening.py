@@ -147,3 +147,18 @@ def test_huge_file_is_refused_by_its_size(
     with pytest.raises(TableError, match=r"larger than .* up to 8,000 VMs\. Export only the VMs of one cluster"):
         read(written(tmp_path, headings, kind, 100))
     assert not work
+
+
+@pytest.mark.parametrize("name", ["VMList", "VMs", "vCPU", "vHost", "old_vInfo"])
+def test_table_beside_an_export_is_read_as_itself(name: str, tmp_path: Path) -> None:
+    (tmp_path / "RVTools_tabvInfo.csv").write_text("VM,Powerstate,Template,CPUs,Memory\nesx,poweredOn,False,2,8192\n")
+    path = tmp_path / f"{name}.csv"
+    path.write_text("Name,State,ProcessorCount,MemoryGB\nDC01,Running,2,4\n")
+    opened = open_table(path)
+    assert [(vm.name, vm.vcpus) for vm in opened.read(opened.columns).vms] == [("DC01", 2)]
+
+
+def test_copy_of_another_vinfo_is_read_as_itself(tmp_path: Path) -> None:
+    for name, vm in (("RVTools_tabvInfo", "esx"), ("VMList", "DC01")):
+        (tmp_path / f"{name}.csv").write_text(f"VM,Powerstate,Template,CPUs,Memory\n{vm},poweredOn,False,2,8192\n")
+    assert [vm.name for vm in open_table(tmp_path / "VMList.csv").read({}).vms] == ["DC01"]
