@@ -20,6 +20,7 @@ from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
+from hvgui.requests.checks.disks.needed_files import is_off, ruined_disk_warnings
 from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.memory.numa_checks import numa_problems
 from hvgui.requests.checks.migration.host_rules import without_affinity_rules
@@ -136,6 +137,7 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
             *(self._restart_problems(cluster, vm) if runs else ()),
             *group_problems(cluster, booted, self.to),
             *(self._start_problems(cluster, vm) if self.then_start else ()),
+            *(ruin for started in self.started_from_off(cluster) for ruin in ruined_disk_warnings(cluster, started)),
             *apart_problems(cluster, vm, self.to),
             *protected_network_problems(cluster, vm, self.to),
             *(slow_storage_problems(cluster, vm) if runs else ()),
@@ -158,6 +160,10 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
         # The rules for that node have already been checked.
         problems = without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
         return (*problems, *numa_problems(cluster, vm, self.to, starts=True), *unread_memory_file_warnings(cluster, vm))
+
+    def started_from_off(self, cluster: Cluster) -> Iterable[VirtualMachine]:
+        vm = self.vm_in(cluster)
+        return (vm,) if vm is not None and self.then_start and is_off(vm) else ()
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
         if self.then_start:

@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.assumptions import with_assumed_memory, with_assumed_state
-from hvgui.requests.checks.disks.needed_files import written_parent_warnings
+from hvgui.requests.checks.disks.needed_files import is_off, ruined_disk_warnings, written_parent_warnings
 from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.memory.numa_checks import numa_problems
 from hvgui.requests.checks.migration.host_rules import shrinking_problems
@@ -181,9 +181,18 @@ class StartVm(VmRequest, frozen=True, tag="start"):
         first = starts_first(cluster, vm)
         if not first:
             return problems
+        for earlier in first:
+            problems += tuple(ruined_disk_warnings(cluster, cluster.vms[earlier]))
         verb = "starts" if len(first) == 1 else "start"
         text = f"{vm_names(cluster, first)} {verb} first, because the start order puts {vm.name} into a later set."
         return (*problems, warning("starts-others", text, subject=vm.name))
+
+    def started_from_off(self, cluster: Cluster) -> Iterable[VirtualMachine]:
+        vm = self.vm_in(cluster)
+        if vm is None:
+            return ()
+        earlier_vms = (cluster.vms[earlier] for earlier in starts_first(cluster, vm))
+        return filter(is_off, (*earlier_vms, vm))
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
         vm = cluster.vms[self.vm]

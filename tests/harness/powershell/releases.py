@@ -154,7 +154,7 @@ WINDOWS = {
 WINDOWS_SINCE_2012 = {
     "Get-CauClusterRole": "ClusterName",
     "Get-CauRun": "ClusterName",
-    "Get-CimInstance": "ClassName ComputerName Namespace Filter",
+    "Get-CimInstance": "ClassName ComputerName Namespace Filter OperationTimeoutSec",
     "Get-NetAdapter": "CimSession Physical",
     "Get-SmbBandwidthLimit": "CimSession",
     "Get-StorageJob": "CimSession",

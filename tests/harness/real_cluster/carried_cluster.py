@@ -16,6 +16,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.engine.saving import saved_world
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.senders import PracticeSender
@@ -47,6 +48,17 @@ def twin_record() -> ClusterRecord:
     record = small_record()
     vms = (replace(vm, name=TWIN_NAME, role=f"{TWIN_NAME} ({vm.id})" if vm.id else "") for vm in record.vms)
     return replace(record, vms=tuple(replace(vm, owner=0) if vm.id == 1 else vm for vm in vms))
+
+
+def record_with_base_image_vm() -> tuple[ClusterRecord, VirtualMachine, VirtualMachine]:
+    """Return the practice cluster with two VMs that are off. The second builds on the disk of the first."""
+    record = practice_record()
+    by_name = {vm.name: replace(vm, state=VmState.OFF, assigned_bytes=0) for vm in record.vms}
+    gold, kid = by_name["WEB01"], by_name["WEB02"]
+    child = replace(kid.disks[0], kind=DiskKind.DIFFERENCING, parent=gold.disks[0].path)
+    kid = replace(kid, disks=(child, *kid.disks[1:]))
+    changed = {gold.id: gold, kid.id: kid}
+    return replace(record, vms=tuple(changed.get(vm.id, vm) for vm in record.vms)), gold, kid
 
 
 def calculate_here(session: FollowedSession, work) -> Future:

@@ -33,7 +33,7 @@ from tests.harness.inventories.one_host import host_record, server
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.mock_state import differences, state_of
 from tests.harness.powershell.program import WHY_NOT
-from tests.harness.real_cluster.carried_cluster import CarriedCluster, twin_record
+from tests.harness.real_cluster.carried_cluster import CarriedCluster, record_with_base_image_vm, twin_record
 from tests.harness.real_cluster.row_cases import CASES, LOSING, VARIANTS, make_ready, vm_with
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
@@ -473,3 +473,20 @@ def test_script_leaves_an_adapter_that_has_become_a_trunk(begin, mocks):
     ran = mocks.run(as_file=True, SendBy=2**60)
     assert ran.commands == []
     assert "is 'Trunk'" in ran.said
+
+
+def test_start_that_ruins_another_vm_needs_the_second_box(tmp_path):
+    record, gold, kid = record_with_base_image_vm()
+    carried = CarriedCluster(tmp_path / "a.hvrec", SteppedSource(SimulatedCluster(record)))
+    with contextlib.closing(carried.session):
+        carried.read(2)
+        ids = {vm.name: vm.id for vm in carried.cluster.vms.values()}
+        carried.gate.allow(carried.session.name)
+        assert not carried.prepare(StartVm(ids[kid.name])).loss
+        with pytest.raises(LabError, match="its check box"):
+            carried.prepare(StartVm(ids[gold.name]))
+        carried.gate.allow(carried.session.name, may_lose=True)
+        proposal = carried.prepare(StartVm(ids[gold.name]))
+    assert kid.name in proposal.loss
+    assert proposal.way_back == "What is lost can't be brought back."
+    assert f"-Accepted '{kid.guid}'".lower() in proposal.script.lower()

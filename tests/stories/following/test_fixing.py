@@ -6,6 +6,7 @@ from PySide6.QtWidgets import QLabel, QPushButton
 
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.harm_answer import WRITES_TO_PARENT
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
@@ -22,12 +23,12 @@ from hvgui.gui.widgets.step_list import StepState
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
-from hvgui.requests.checks.disks.needed_files import WRITES_TO_PARENT
 from hvgui.requests.core.problems import warning
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors, processors_of
 from hvgui.requests.vms.restart_steps import Restart
 from hvgui.requests.vms.settings import SetDvdDrive
+from tests.harness.real_cluster.carried_cluster import record_with_base_image_vm
 from tests.harness.window.user_actions import main_button, run_command, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
@@ -67,6 +68,18 @@ def test_a_step_that_loses_something_needs_the_second_box(admin):
         admin.press_real(dialog)
         admin.finish(kind)
         dialog.close()
+
+
+def test_a_start_that_ruins_another_vm_asks_for_the_second_box(qtbot, follow):
+    record, gold, kid = record_with_base_image_vm()
+    admin = Administrator(qtbot, follow, record, None, is_practice=True)
+    admin.allow()
+    admin.right_click(vm_ref(admin.followed.vm(gold.name)), "vm.start")
+    confirmation = admin.confirmation()
+    assert confirmation.buttons.main.text() == "Allow changes..."
+    assert confirmation.answer.brief.rating is Rating.BAD
+    assert kid.name in confirmation.answer.brief.sentence
+    confirmation.reject()
 
 
 def test_commands_are_one_click_away_and_stay_open(admin):

@@ -30,7 +30,10 @@ _ABOUT = (
     "Without the check box, hvgui never deletes data or turns a VM off. It never stops a node. Changes stay allowed "
     "until you disconnect."
 )
-_ABOUT_LOSING = "Delete or apply a checkpoint, revert, turn off, reset, force a shutdown, and remove an adapter."
+_ABOUT_LOSING = (
+    "Delete or apply a checkpoint, revert, turn off, reset, force a shutdown, remove an adapter, "
+    "and start a VM whose disk is a base image."
+)
 
 
 class AllowChanges(QuestionDialog):

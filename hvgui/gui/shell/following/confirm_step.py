@@ -45,6 +45,7 @@ from hvgui.real_cluster.steps.cautions import VERDICT_AFTERWARD, before_a_step
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
+from hvgui.real_cluster.steps.permission import is_expected_to_lose
 from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.self_test.past_results import have_passed, withhold_failed_steps
 from hvgui.requests.core.request import vm_name
@@ -83,7 +84,7 @@ class ConfirmStep(QuestionDialog):
         present_vms = (kind_for(request).vm_of(request, bridge.cluster) for request in self._requests)
         self._seen_vms = {vm.id: vm for vm in (*present_vms, *wanted.seen_vms) if vm is not None}
         self._kind = kind_for(self._requests[0])
-        self._loses_something = any(kind_for(request).loses_something for request in self._requests)
+        self._loses_something = self._is_expected_to_lose()
         self._has_table = has_row(self._requests[0])
         self._question = self._kind.question or StepQuestion("", "")
         self._is_preview = not self._is_allowed()
@@ -203,6 +204,9 @@ class ConfirmStep(QuestionDialog):
 
     # Before
 
+    def _is_expected_to_lose(self) -> bool:
+        return any(is_expected_to_lose(request, self._bridge.cluster) for request in self._requests)
+
     def _is_allowed(self) -> bool:
         return self._gate.may_lose if self._loses_something else self._gate.is_allowed
 
@@ -252,6 +256,7 @@ class ConfirmStep(QuestionDialog):
 
     def _check(self) -> None:
         self._typing.stop()
+        self._loses_something = self._is_expected_to_lose()  # A new reading may have shown more.
         self._is_preview = not self._is_allowed()
         self.setWindowTitle(tr("Forecast of the change" if self._is_preview else "Confirm the change"))
         entered = self.line.value

@@ -23,7 +23,7 @@ from hvgui.cluster.results.brief import (
     rests_on,
     sentences_of,
 )
-from hvgui.cluster.results.harm_answer import DATA_LOSS, few_names
+from hvgui.cluster.results.harm_answer import LOSS_CODES, few_names
 from hvgui.cluster.results.last_partner_answer import LAST_PARTNER, led_by_last_partner
 from hvgui.cluster.results.rating import NEUTRAL, Rating, worst_rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS
@@ -50,7 +50,7 @@ from hvgui.requests.findings.unknowns import not_checked_unless_refused
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm
 
-_REPLACED_CODES = (DATA_LOSS, UNSAVED_WORK, FORCED_SHUTDOWN, "rests-afterwards")
+_REPLACED_CODES = (*LOSS_CODES, UNSAVED_WORK, FORCED_SHUTDOWN, "rests-afterwards")
 """A lab's general warnings on a step that loses something. Its headline and its table are more exact."""
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.harm_answer import DATA_LOSS
+from hvgui.cluster.results.harm_answer import LOSS_CODES
 from hvgui.cluster.values.names import plural
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, caveats_of_many_moves
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
@@ -28,7 +28,7 @@ _PROCESSOR_UNKNOWN = "processor-unknown"
 
 def loses_stored_data(problem: Problem) -> bool:
     """Return whether a warning says that stored data is surely lost. Cutting the power only may lose unsaved work."""
-    return problem.code == DATA_LOSS
+    return problem.code in LOSS_CODES
 
 
 def with_doubts(cluster: Cluster, requests: Sequence[Request], problems: Sequence[Problem]) -> list[Problem]:

@@ -19,7 +19,7 @@ from hvgui.requests.vms.settings import RenameVm, SetAutomaticActions, SetDvdDri
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
 _SET_AGAIN = "You can set the old values again."
-_LOST_FOR_GOOD = "What is lost can't be brought back."
+LOST_FOR_GOOD = "What is lost can't be brought back."
 _START_TO_CONTINUE = "Start the VM to continue from the checkpoint."
 
 ROWS = (
@@ -228,7 +228,7 @@ ROWS = (
         DeleteSnapshot,
         verb="Delete",
         commands="Remove-VMSnapshot",
-        way_back=_LOST_FOR_GOOD,
+        way_back=LOST_FOR_GOOD,
         settings=(FactSubject.CHECKPOINT,),
         merges=True,
         limits=row_limits.delete_limits,
@@ -242,7 +242,7 @@ ROWS = (
         RevertVm,
         verb="Revert",
         commands="Save-VM Stop-VM -TurnOff Restore-VMSnapshot",
-        way_back=_LOST_FOR_GOOD,
+        way_back=LOST_FOR_GOOD,
         reverts=True,
         limits=row_limits.apply_limits,
         guards=drift_guards.has_same_checkpoints,
@@ -256,7 +256,7 @@ ROWS = (
         ApplySnapshot,
         verb="Apply",
         commands="Checkpoint-VM Start-Sleep Save-VM Stop-VM -TurnOff Restore-VMSnapshot",
-        way_back=_LOST_FOR_GOOD,
+        way_back=LOST_FOR_GOOD,
         settings=(FactSubject.CHECKPOINT_COUNT,),
         reverts=True,
         limits=row_limits.apply_limits,
@@ -271,7 +271,7 @@ ROWS = (
         TurnOffVm,
         verb="Turn off",
         commands="Stop-VM -TurnOff",
-        way_back=_LOST_FOR_GOOD,
+        way_back=LOST_FOR_GOOD,
         state=VmState.OFF,
         merges=True,
         loss=row_texts.loss_by_turn_off,
@@ -281,7 +281,7 @@ ROWS = (
         ResetVm,
         verb="Reset",
         commands="Restart-VM -Force",
-        way_back=_LOST_FOR_GOOD,
+        way_back=LOST_FOR_GOOD,
         restarts=True,
         loss=row_texts.loss_by_reset,
         reminder="Its guest needs some time to start.",
@@ -292,7 +292,7 @@ ROWS = (
         applies_to=lambda request: request.force,
         verb="Force shutdown",
         commands="Stop-VM -Force",
-        way_back=_LOST_FOR_GOOD,
+        way_back=LOST_FOR_GOOD,
         state=VmState.OFF,
         merges=True,
         loss=row_texts.loss_by_force,

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.harm_answer import WRITES_TO_PARENT
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.base_images import vms_on_image
 from hvgui.cluster.rules.storage.file_users import other_users, real_path, vms_built_on
@@ -15,11 +16,12 @@ from hvgui.cluster.rules.storage.written_images import changed_image, why_disks_
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.windows_paths import file_name_of
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name
 
 FILE_NEEDED = "file-needed"
-WRITES_TO_PARENT = "writes-to-parent"
+RESUMES_ON_PARENT = "resumes-on-parent"
 IMAGE_IN_USE = "image-in-use"
 
 
@@ -76,14 +78,28 @@ def written_parent_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Pr
     # Health's finding says it for a VM whose own image is written to.
     if not changed_image(cluster, vm) and not any(writers_of_images(cluster, vm)):
         yield from unopened_disk_problems(cluster, vm)
+    yield from ruined_disk_warnings(cluster, vm)
+
+
+def is_off(vm: VirtualMachine) -> bool:
+    """Return whether a start would boot a VM, rather than resume it."""
+    return vm.state in (VmState.OFF, VmState.CRITICAL)
+
+
+def ruined_disk_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn of the other VMs that a start ruins. It only counts as a loss if it's a start from off."""
+    code = WRITES_TO_PARENT if is_off(vm) else RESUMES_ON_PARENT
     for disk in vm.disks:
-        if children := _children_of(cluster, vm, disk):
-            names = user_names(cluster, children, vm)
+        # An earlier write has left nothing to lose.
+        file_name = file_name_of(disk.path).casefold()
+        children = children_of(cluster, vm, disk)
+        if intact := [child for child in children if changed_image(cluster, child).casefold() != file_name]:
+            names = user_names(cluster, intact, vm)
             text = f"Starting {vm.name} damages the disks of {names}, which have {disk.name} as their parent."
-            yield warning(WRITES_TO_PARENT, text, "Leave it off, and start a copy of it.", subject=vm.name)
+            yield warning(code, text, "Leave it off, and start a copy of it.", subject=vm.name)
 
 
-def _children_of(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> list[VirtualMachine]:
+def children_of(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> list[VirtualMachine]:
     """Return the other VMs that build on a disk. What was read can name it in a way that the records don't."""
     children = set(vms_on_image(cluster, disk))
     if is_imported(cluster):

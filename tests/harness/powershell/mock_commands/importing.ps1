@@ -18,7 +18,7 @@ function Get-SettingData($Node, [string] $Class) {
     foreach ($one in $Real.vms.Where({ $_.ComputerName -eq $Node.Name })) {
         $id = "Microsoft:$($one.Id)".ToUpper().Replace('MICROSOFT', 'Microsoft')
         if ($Class -eq 'Msvm_VirtualSystemSettingData') {
-            @{ InstanceID = $id; ElementName = $one.Name; VirtualSystemType = 'Microsoft:Hyper-V:System:Realized'; ConfigurationDataRoot = $one.ConfigurationLocation }
+            @{ InstanceID = $id; VirtualSystemIdentifier = "$($one.Id)".ToUpper(); ElementName = $one.Name; VirtualSystemType = 'Microsoft:Hyper-V:System:Realized'; ConfigurationDataRoot = $one.ConfigurationLocation }
             continue
         }
         foreach ($drive in Get-DiskViews $one) {
