@@ -83,6 +83,8 @@ _HEADINGS_OF_EXPORTS = (
     {"vm", "vmuuid"},
     {"vm", "vmid"},
     {"vm", "cpus"},
+    {"vm", "sizemib"},
+    {"vm", "sizemb"},
     {"vm", "capacitymib"},
     {"vm", "capacitymb"},
     {"vmname", "uuid"},

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.harm_answer import WRITES_TO_PARENT
-from hvgui.requests.checks.disks.needed_files import IMAGE_IN_USE, RESUMES_ON_PARENT
+from hvgui.requests.checks.disks.needed_files import CHANGES_PARENT, IMAGE_IN_USE
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.checks.storage.lost_folders import FOLDER_LOST
 from hvgui.requests.core.problems import KnownFault, Problem
@@ -11,7 +11,7 @@ from hvgui.requests.core.problems import KnownFault, Problem
 
 def does_damage(problem: Problem) -> bool:
     """Return whether a warning says that the request would harm something, or has failed on the real cluster."""
-    codes = (WRITES_TO_PARENT, RESUMES_ON_PARENT, IMAGE_IN_USE, FAILED_WHEN_READ)
+    codes = (WRITES_TO_PARENT, CHANGES_PARENT, IMAGE_IN_USE, FAILED_WHEN_READ)
     return isinstance(problem, KnownFault) or problem.code in codes
 
 

@@ -194,7 +194,7 @@ def test_nothing_is_lost_with_the_second_box_clear(begin, kind):
             attempt()
     assert (trial.windows.sent, carried.gate.steps) == ([], ())
     # Its commands give it away, even if its row should deny that it loses something.
-    disguised = replace(proposal, goal=replace(proposal.goal, kind=Kind.PAUSE))
+    disguised = replace(proposal, goal=replace(proposal.goal, kind=Kind.PAUSE), loss="", forecast=None)
     assert Permission().why_not(disguised)
     assert Permission().why_not(replace(disguised, step=replace(proposal.step, run=()), followers=(disguised,)))
     assert not Permission().why_not(replace(disguised, step=replace(proposal.step, run=("Suspend-VM",))))

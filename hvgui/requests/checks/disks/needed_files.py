@@ -21,7 +21,7 @@ from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name
 
 FILE_NEEDED = "file-needed"
-RESUMES_ON_PARENT = "resumes-on-parent"
+CHANGES_PARENT = "changes-parent"
 IMAGE_IN_USE = "image-in-use"
 
 
@@ -87,14 +87,13 @@ def is_off(vm: VirtualMachine) -> bool:
 
 
 def ruined_disk_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Warn of the other VMs that a start ruins. It only counts as a loss if it's a start from off."""
-    code = WRITES_TO_PARENT if is_off(vm) else RESUMES_ON_PARENT
+    """Warn of the other VMs that a start damages. It's a loss if it starts from off, and one of them is still whole."""
     for disk in vm.disks:
-        # An earlier write has left nothing to lose.
-        file_name = file_name_of(disk.path).casefold()
-        children = children_of(cluster, vm, disk)
-        if intact := [child for child in children if changed_image(cluster, child).casefold() != file_name]:
-            names = user_names(cluster, intact, vm)
+        if children := children_of(cluster, vm, disk):
+            file_name = file_name_of(disk.path).casefold()
+            is_any_whole = any(changed_image(cluster, child).casefold() != file_name for child in children)
+            code = WRITES_TO_PARENT if is_off(vm) and is_any_whole else CHANGES_PARENT
+            names = user_names(cluster, children, vm)
             text = f"Starting {vm.name} damages the disks of {names}, which have {disk.name} as their parent."
             yield warning(code, text, "Leave it off, and start a copy of it.", subject=vm.name)
 
