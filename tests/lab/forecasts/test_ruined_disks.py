@@ -5,23 +5,25 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 
 CLUSTER = """profile = "2022"
 node = [{ name = "A" }, { name = "B" }, { name = "C" }]
 vm = [
-    { name = "GOLD", node = "A", memory = "1 GB", state = "%s", clustered = %s },
+    { name = "GOLD", node = "A", memory = "1 GB", state = "off", clustered = %s },
     { name = "KID", node = "B", memory = "1 GB", state = "off", image = "GOLD" },
     { name = "APP", node = "B", memory = "1 GB", state = "off" },
 ]
 """
 
 
-def lab_with_gold(folder: Path, state: str = "off", *, is_clustered: bool = True) -> Lab:
+def lab_with_gold(folder: Path, *, is_clustered: bool = True) -> Lab:
     path = folder / "gold.toml"
-    path.write_text(CLUSTER % (state, str(is_clustered).lower()), encoding="utf-8")
+    path.write_text(CLUSTER % str(is_clustered).lower(), encoding="utf-8")
     return Lab.load(path)
 
 
@@ -55,7 +57,10 @@ def test_automatic_start_with_a_node_is_a_loss(tmp_path: Path) -> None:
 
 @pytest.mark.thorough
 def test_resume_only_warns(tmp_path: Path) -> None:
-    assert lab_with_gold(tmp_path, "saved").forecast("start", vm="GOLD").brief.rating is Rating.WARNING
+    lab = lab_with_gold(tmp_path)
+    cluster = lab.world.cluster
+    cluster.put(replace(cluster.vms[lab.vms["GOLD"].id], state=VmState.SAVED))
+    assert lab.forecast("start", vm="GOLD").brief.rating is Rating.WARNING
 
 
 @pytest.mark.thorough
