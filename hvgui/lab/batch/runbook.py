@@ -133,8 +133,7 @@ def _replay_parts(parts: list[HistoryPart], until_ns: int, watcher: Watcher | No
     for part, end_ns in zip(parts, ends_ns, strict=True):
         replay = RunbookReplay(part.world, watcher, ends_ns[-1], before, nodes)
         start = part.world.fork() if part.is_older else None
-        # What another version had finished may take longer in this one.
-        count = replay.go_through(part, end_ns, continues=part.is_older)
+        count = replay.go_through(part, end_ns, continues=part is not parts[-1] or part.has_ended_quietly)
         if start is not None:
             endangered = list(find_endangered(part.commands[count:], replay.not_simulated, parts[1:]))
             if end := find_early_end(start, replace(part, commands=part.commands[:count]), endangered, replay.watch):

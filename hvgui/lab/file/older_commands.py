@@ -43,17 +43,22 @@ class OlderCommands:
 
     def fit(self, command: LoggedRequest) -> Request:
         """Let time pass until a command is due, and return its request with the paths of the replay."""
-        run.advance_to(self._world, command.time_ns, self._sink)
-        while self._coming_events and self._coming_events[0].time_ns <= command.time_ns:
-            event = self._coming_events.popleft()
-            self._missing_events[event.code, event.vm] += 1
-        if not isinstance(command.request, CancelRequest):
-            self._finish_overdue_tasks()
+        if isinstance(command.request, CancelRequest):
+            run.advance_to(self._world, command.time_ns, self._sink)
+        else:
+            self.catch_up(command.time_ns)
             self._wait_until_accepted(command.request)
         return with_present_paths(command.request, self._world.cluster)
 
-    def _finish_overdue_tasks(self) -> None:
-        """A command that is accepted too early could end such a task, as the resume of a node ends its drain."""
+    def catch_up(self, time_ns: int) -> None:
+        """Let time pass until a time of the stored history, and until the tasks that had succeeded by then have ended.
+
+        A command that is accepted too early could end such a task, as the resume of a node ends its drain.
+        """
+        run.advance_to(self._world, time_ns, self._sink)
+        while self._coming_events and self._coming_events[0].time_ns <= time_ns:
+            event = self._coming_events.popleft()
+            self._missing_events[event.code, event.vm] += 1
         if self._has_overdue_task():
             self._advance(self._world, self._sink, _LONGEST_TASK_NS, lambda: not self._has_overdue_task())
 

@@ -7,10 +7,11 @@ import sqlite3
 import msgspec
 
 from hvgui.cluster.records.events import Event
+from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.file import branches
-from hvgui.lab.file.reading import LoggedRequest, commands_of, last_events
+from hvgui.lab.file.reading import LoggedRequest, commands_of, last_events, restore_point_on_path
 from hvgui.lab.file.schema import decompress_state, last_older_state
 from hvgui.lab.messages.errors import LabError
 
@@ -24,6 +25,8 @@ class HistoryPart(msgspec.Struct):
     """Whether another version of hvgui simulated it, so that a replay may turn out differently."""
     stored_events: tuple[Event, ...] = ()
     """For an older part: the events from its beginning on."""
+    has_ended_quietly: bool = False
+    """Whether the history ends with this older part, all of whose work had ended. That may take longer in a replay."""
 
 
 def history_parts(connection: sqlite3.Connection, line: branches.Line) -> list[HistoryPart]:
@@ -49,7 +52,15 @@ def history_parts(connection: sqlite3.Connection, line: branches.Line) -> list[H
         parts.append(HistoryPart(world, commands, is_older, events))
     if not parts:
         raise LabError("it doesn't contain a saved cluster state.")
+    if parts[-1].is_older and parts[-1].commands:
+        parts[-1].has_ended_quietly = _is_quiet_at_end(connection, line)
     return parts
+
+
+def _is_quiet_at_end(connection: sqlite3.Connection, line: branches.Line) -> bool:
+    """Return whether the last saved state has all commands, and nothing in progress."""
+    point = restore_point_on_path(connection, line, until_ns=0)
+    return not point.commands and run.is_quiet(saved_world.restore(point.world), with_repairs=False)
 
 
 def _first_state(connection: sqlite3.Connection, line: branches.Line, older: int) -> tuple[int, bytes | None]:
