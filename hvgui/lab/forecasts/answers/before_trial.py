@@ -1,4 +1,4 @@
-"""What is known of requests before their trial: whether to ask first, and what speaks against them already."""
+"""What speaks against requests before their trial."""
 
 from __future__ import annotations
 
@@ -8,19 +8,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.harm import Harm
-from hvgui.lab.forecasts.answers.foreseen_losses import STOPS_CLUSTER, foreseen_losses, stops_nodes
+from hvgui.lab.forecasts.answers.foreseen_losses import STOPS_CLUSTER, foreseen_losses
 from hvgui.lab.forecasts.answers.job_caveats import untried_harm
-from hvgui.requests.checks.vms.partner_checks import last_partner_warnings, with_joint_partner_warnings
-from hvgui.requests.core.problems import Problem, is_unknown
+from hvgui.requests.checks.vms.partner_checks import with_joint_partner_warnings
+from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.findings.damage import cuts_off_disks, does_damage
-
-
-def needs_question(cluster: Cluster, requests: Sequence[Request], warnings: Sequence[Problem]) -> bool:
-    """Return whether a command that has no dialog must ask first. Other warnings can wait for its trial."""
-    if any(does_damage(warning) or cuts_off_disks(warning) or is_unknown(warning) for warning in warnings):
-        return True
-    return bool(last_partner_warnings(cluster, requests)) or stops_nodes(cluster, requests)
 
 
 def foreseen_harm(cluster: Cluster, requests: Sequence[Request], warnings: Sequence[Problem]) -> Harm:
