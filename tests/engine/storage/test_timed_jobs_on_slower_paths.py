@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from hvgui import Lab
+from hvgui.cluster.rules.measurements.timed_jobs import TimedPace
 from hvgui.cluster.values.units import GIB
 from tests.harness.inventories.read_in_full import full_inventory, imported
 
@@ -75,3 +76,8 @@ def test_fast_end_of_the_range_is_no_faster_than_the_path(tmp_path: Path) -> Non
     disk = {"kind": "fixed", "name": "new", "size": "10 GB", "volume": lab.volumes[1].name}
 
     assert lab.forecast("add-disks", vm="IDLE", disks=[disk]).duration_seconds.low > 0.9 * SLOW_SECONDS
+
+
+@pytest.mark.parametrize(("path_speed", "fast"), [(900e6, 800e6), (600e6, 600e6), (500e6, 500e6)])
+def test_path_that_carries_the_usual_pace_still_limits_the_fast_one(path_speed: float, fast: float) -> None:
+    assert TimedPace(200e6, 500e6, 800e6).within(path_speed) == TimedPace(200e6, 500e6, fast)

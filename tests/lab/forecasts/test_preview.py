@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import MemoryRegion, MemorySettings
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.harm import INTERRUPTS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
@@ -128,3 +129,16 @@ def test_loss_in_a_further_run_is_harm_in_the_dialog_and_in_python(monkeypatch: 
 def test_sketch_has_no_ranges_and_no_harm():
     found = preview(new_world(lab_record(guest()), 1), PreviewQuestion((MIGRATION,), (RECEIVED,), is_sketch=True))
     assert (found.is_sketch, found.forecast, found.harm) == (True, None, None)
+
+
+def test_sketch_that_takes_over_a_judgment_has_what_gets_worse():
+    world = new_world(lab_record(guest()), 1)
+    whole = preview(world.fork(), PreviewQuestion((MIGRATION,), (RECEIVED,)))
+    broken = Statement(Aspect.RULES, Rating.WARNING, "", "", "WEB and SQL will share a node.", "Apart")
+    whole = replace(whole, consequences=Assessment((broken,)))
+    sketch = preview(world.fork(), PreviewQuestion((MIGRATION,), (RECEIVED,), is_sketch=True))
+
+    judged = sketch.with_judgment_of(whole)
+
+    assert (judged.is_sketch, judged.harm, judged.forecast) == (False, whole.harm, whole.forecast)
+    assert judged.consequences == Assessment((broken,))

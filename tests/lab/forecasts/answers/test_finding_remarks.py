@@ -56,3 +56,15 @@ def test_red_finding_leaves_a_result_as_amber_as_its_forecast() -> None:
     harm = Harm(caveats=caveats_of([warning(FILLS_VOLUME, "Volume1 would be 97 % full.", subject="Volume1")]))
 
     assert with_remaining_risks(_DONE, risks_beyond_lab(harm)).rating is judge(harm).rating is Rating.WARNING
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_result_is_led_by_the_gravest_risk_that_remains(order: int) -> None:
+    crowded = warning(LITTLE_ROOM, "Volume2 would be 89 % full.", subject="Volume2")
+    risks = risks_beyond_lab(Harm(caveats=caveats_of([_STOP, crowded][::order])))
+
+    result = with_remaining_risks(_DONE, risks)
+
+    assert result.rating is Rating.BAD
+    assert result.outcome.startswith(_STOP.message)
+    assert [remark.text for remark in result.remarks] == [crowded.message]
