@@ -22,7 +22,7 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.assessment import Aspect, Assessment
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.brief import PENDING, RESTS_ON, Brief, Remark, extended, rests_on
 from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST, WILL_FAIL, Harm
 from hvgui.cluster.results.harm_answer import (
@@ -36,6 +36,7 @@ from hvgui.cluster.results.harm_answer import (
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.lab.forecasts.answers.finding_remarks import with_caveats
 from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM
 
 NO_WORDS = Brief("", Rating.GOOD)
 _NOTHING_WORSE = Assessment()
@@ -93,6 +94,7 @@ def _with_reasons(words: Brief, harm: Harm, worse: Assessment) -> Brief:
     if harm.fails and not tells_failure:
         words = replace(NO_WORDS, details=words.details)  # They would promise what doesn't happen.
     failures = () if words.code == WILL_FAIL else harm.failures
+    worse = _without_checked_space(worse, harm)
     is_harm_untold = bool(harm.vms) and words.code not in _TELLING_HARM
     # The assessment of many moves tells their blackouts too, unless the words have.
     if harm.vms and not is_harm_untold:
@@ -112,6 +114,17 @@ def _with_reasons(words: Brief, harm: Harm, worse: Assessment) -> Brief:
     if brief.code == INTERRUPTS and harm.vms:
         return replace(brief, code=HARM)
     return brief
+
+
+def _without_checked_space(worse: Assessment, harm: Harm) -> Assessment:
+    """Return what is worse, but for a full volume of which a check warns as gravely. That warning has the cure."""
+    warnings = [risk for risk in harm.risks if risk.code in (LITTLE_ROOM, FILLS_VOLUME)]
+    checked = {risk.margin: risk.rating for risk in warnings if risk.margin is not None}
+
+    def is_told(statement: Statement) -> bool:
+        return statement.margin in checked and checked[statement.margin].rank >= statement.rating.rank
+
+    return replace(worse, statements=tuple(statement for statement in worse.statements if not is_told(statement)))
 
 
 def _rated_as_judged(words: Brief, harm: Harm, ratings: _Ratings) -> Brief:

@@ -69,6 +69,7 @@ ONLY_IN_A_LAB: dict[str, dict[str, str]] = {
     "ImportVm": {
         **{f"machine.{field}": reason for field, reason in _IMPORTED_VM.items()},
         "to_folder": "The paths of the disks, which are sent, begin with it.",
+        **_because("It only words a warning on the files.", "code subject message remedy", "export.warnings."),
         "export.missing_switches": "It only words a warning. The adapters say what is connected.",
         **_because(
             "The script removes all devices of their kinds from the copy.", "kind name is_gpu", "export.devices."

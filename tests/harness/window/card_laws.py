@@ -187,6 +187,8 @@ class Headlines:
     def list_returns(self, job: Job, brief: Brief) -> Iterator[str]:
         """Note a card, and yield a law if its headline has come, gone and come back."""
         self.follow_job(job)
+        if not job.draft.requests:
+            return  # Without a change, Memory's card follows the guest and the slider.
         headline = brief.lead.text
         if headline in self._shown[-1:]:
             return

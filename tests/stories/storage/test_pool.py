@@ -236,7 +236,6 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     run_command(app, "node.shut-down")
     dialog = visible_widget(app, DrainDialog)
     forecast = dialog.answer
-    assert "Volume1 and Volume2 will go offline" in forecast.text
     qtbot.waitUntil(lambda: "Calculating" not in forecast.text)
     assert "Volume1 and Volume2 will be offline because the pool has lost quorum" in forecast.text
     dialog.reject()

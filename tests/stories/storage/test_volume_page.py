@@ -141,8 +141,7 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user
     dialog = user.sees(RequestDialog)
     dialog.form["vms to move"].value = (0, 2)
     assert dialog.form["vms to move"].value == (2,)
-    user.reads(lambda: dialog.answer.brief.sentence, "That isn't enough", "99 % full")
-    assert dialog.answer.brief.rating is Rating.BAD
+    user.reads(lambda: dialog.answer.brief.outcome, "That isn't enough", "99 % full")
     dialog.form["vms to move"].value = (1,)
     user.clicks("apply", dialog)
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)

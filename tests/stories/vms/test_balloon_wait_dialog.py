@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
+from hvgui.cluster.results.brief import PENDING
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
@@ -90,8 +91,9 @@ def test_lower_maximum_lowers_the_axis_and_cannot_be_copied_before_its_forecast(
     dialog.form.maximum.value = 16 * GIB
     dialog.redraw()
     button = dialog.findChild(CopyResultButton)
-    assert (dialog.answer.brief.rating.is_trouble, button.isEnabled()) == (True, False)
+    assert (dialog.answer.brief.code, button.isEnabled()) == (PENDING, False)
     qtbot.waitUntil(button.isEnabled)
+    assert dialog.answer.brief.rating.is_trouble
 
 
 @pytest.mark.parametrize(("buffer_percent", "figure"), [(5, "21 GB then assigned"), (150, "50 GB then assigned")])

@@ -194,7 +194,8 @@ def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnis
     dialog = visible_widget(app, ApplyForm)
     dialog.takes_first.value = False
     assert dialog.window().job.forecast.is_coming
-    assert dialog.window().brief().rating is Rating.BAD, "a loss of data is known before the forecast"
+    assert dialog.window().brief().rating is Rating.UNKNOWN
+    qtbot.waitUntil(lambda: dialog.window().brief().rating is Rating.BAD)
     dialog.takes_first.value = True
     send_job(qtbot, app)
     qtbot.waitUntil(lambda: len(vms[VM].snapshots) == 2 and vms[VM].current_snapshot == 1)

@@ -13,6 +13,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.files import sparse_files
@@ -75,7 +76,8 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     )
     source, target = page.route.stations
     assert (source.name, source.holds, target.share) == ("2 virtual machines", "20 GB of files", 0.0)
-    assert "1 virtual machine can't be exported now" in page.brief().sentence
+    qtbot.waitUntil(lambda: page.brief().rating is Rating.WARNING)
+    assert "VM01 is left out" in page.brief().sentence
     assert "is available there" in label_text(page, "export about")
     _go(qtbot, page)
     assert page.brief().sentence == "2 VMs were exported"

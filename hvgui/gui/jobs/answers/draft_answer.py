@@ -8,7 +8,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import PENDING, Brief
+from hvgui.cluster.results.brief import PENDING, WHY, Brief
 from hvgui.cluster.results.harm import NO_HARM, NOT_FORECAST, Harm
 from hvgui.cluster.results.harm_answer import with_redundancy_second
 from hvgui.cluster.results.rating import NEUTRAL
@@ -42,7 +42,7 @@ def draft_answer(job: Job[Any], words: Brief, notes: Iterable[str] = (), reasons
     if not harm.fails and words.code != NOT_FORECAST:
         answer = replace(answer, outcome=" ".join(filter(None, (answer.outcome, *notes))))
         answer = with_reasons(answer, reasons)
-    return with_wait_in_quiet_line(with_redundancy_second(answer))
+    return with_wait_in_quiet_line(with_redundancy_second(_without_placed_notes(answer)))
 
 
 def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:
@@ -55,6 +55,13 @@ def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:
         harm = untried_harm(draft.requests, draft.warnings)
     harm = replace(harm, caveats=(*caveats_of(draft.on_files), *harm.caveats))
     return with_left_out(harm, job.cluster, draft.partial_refusals), job.forecast_consequences()
+
+
+def _without_placed_notes(answer: Brief) -> Brief:
+    """Return the answer without the listed notes that the dialog has in its quiet line or behind Why?."""
+    explanations = (line for detail in answer.details if detail.link == WHY for line in detail.lines)
+    placed = " ".join((answer.outcome, *explanations))
+    return answer.without(lambda remark: remark.rating is NEUTRAL and remark.text in placed)
 
 
 def _while_waiting(words: Brief) -> Brief:

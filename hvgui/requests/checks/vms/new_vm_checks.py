@@ -54,6 +54,7 @@ from hvgui.requests.checks.storage.space_checks import (
     shortage,
     unread_space_warnings,
 )
+from hvgui.requests.checks.storage.volume_choice import volume_space_warnings
 from hvgui.requests.checks.vms.start_checks import switch_problems
 from hvgui.requests.core.problems import Problem, blockers, space_warning, warning
 
@@ -424,6 +425,15 @@ def new_files_reserve_warnings(cluster: Cluster, machine: VirtualMachine) -> Ite
     """Warn if the disks of a new VM take from the reserve of a system drive."""
     for place, needed_bytes in needs_by_place(cluster, machine).items():
         yield from reserve_warnings(cluster, place, needed_bytes)
+
+
+def new_files_space_warnings(cluster: Cluster, machine: VirtualMachine, *, will_start: bool) -> Iterator[Problem]:
+    """Warn of each volume that the disks and the memory file of a new VM leave short of space."""
+    needs = {
+        place: size_bytes + _memory_file_bytes_in(cluster, machine, place, will_start=will_start)
+        for place, size_bytes in needs_by_place(cluster, machine).items()
+    }
+    return volume_space_warnings(cluster, needs)
 
 
 def _room_problems(cluster: Cluster, machine: VirtualMachine, *, will_start: bool) -> Iterator[Problem]:

@@ -181,6 +181,6 @@ def test_drain_of_an_unread_node_has_no_plain_time(qtbot, furnished, tmp_path):
 
 
 def test_good_news_behind_a_fault_only_holds_on_a_condition():
-    fault = UnsimulatedFault(Rating.WARNING, "HV1 is unstable.", "node-removed")
+    fault = UnsimulatedFault(Rating.WARNING, "HV1 is unstable.", "node-removed", "HV1")
     answer = extended(Brief("WEB will start", Rating.GOOD), [fault])
     assert answer.outcome == "Only if no fault interferes: WEB will start."

@@ -43,6 +43,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.judge import NO_WORDS
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.requests.core.problems import StopsScript, blockers
+from hvgui.requests.vms.import_and_clone import CloneVm, memory_warnings
 
 _MAX_FIGURES = 3
 _MAX_PLACES = 2
@@ -96,7 +97,7 @@ def _from_forecast(job: ImportJob) -> Brief:
         times = _as_minimums(job, forecast_times(forecast.preview, only_fast_end=True))
     brief = replace(brief, figures=_with_sizes(job, times))
     if _knows_who_notices(job):
-        return with_explanations(brief, [_where_files_go(job)])
+        return with_explanations(brief, [_where_files_go(job), *_list_lost_memory(job)])
     return brief
 
 
@@ -104,6 +105,13 @@ def list_reasons(job: ImportJob) -> Iterator[str]:
     """Yield the quiet line of a draft, unless that is needed for who notices."""
     if not _knows_who_notices(job):
         yield _where_files_go(job)
+        yield from _list_lost_memory(job)
+
+
+def _list_lost_memory(job: ImportJob) -> list[str]:
+    """Every copy of a running VM lacks its memory, so that needs no line of its own."""
+    originals = (copy.original for copy in job.draft.plan.copies if isinstance(copy.request, CloneVm))
+    return list(dict.fromkeys(problem.message for original in originals for problem in memory_warnings(original)))
 
 
 def _knows_who_notices(job: ImportJob) -> bool:

@@ -83,7 +83,8 @@ def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief
         words = Brief(headline, Rating.GOOD, tuple(notes), code=PROMISE)
         return with_explanations(words, [_describe_scope(outlook)])
     if notes and outlook.drafted_settings(vm).most_bytes != vm.memory.settings.most_bytes:
-        lines.insert(0, tr("Its maximum exceeds {node}'s memory.", node=outlook.cluster.nodes[vm.owner].name))
+        node = outlook.cluster.nodes[vm.owner]
+        lines = [tr("Its maximum exceeds {node}'s memory.", node=node.name), *(note.text for note in notes), *lines]
     quiet_line, *explanations = filter(None, (_describe_other_job(outlook), *lines, _describe_scope(outlook)))
     if vm.is_running:
         effect = tr("Nothing is interrupted.") if outlook.is_measured else tr("Clients stay connected.")
