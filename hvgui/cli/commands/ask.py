@@ -104,7 +104,7 @@ def run_ask(options: argparse.Namespace) -> int:
     else:
         for outcome in outcomes:
             print_line(f"{outcome.title}: {result_label(outcome.result)}. {outcome.message}".rstrip())
-            for line in (*outcome.warnings, *outcome.notes):
+            for line in (*outcome.warnings, *(f"Note: {note}" for note in outcome.notes)):
                 print_line(f"  {line}")
             if outcome.not_checked:
                 print_line(f"  {not_checked_line(outcome.not_checked)}")

@@ -32,8 +32,11 @@ def findings_as_read(start: World, pause: Pause, *, choices: MaintenanceChoices)
 
 def needed_changes(in_lab: Sequence[NightFinding], as_read: Sequence[NightFinding]) -> Iterator[NightFinding]:
     """Yield a finding for each trouble that the night only lacks because of a change in the lab."""
+    if any(finding.kind is FindingKind.STOPS for finding in in_lab):
+        return  # A night that stops lacks the later troubles without any fix.
+    opening = "This plan needs a change that only the lab has. In the cluster as it was read:"
     for trouble in new_troubles(in_lab, likely_troubles(as_read)):
-        text = "This plan needs a change that only the lab has."
-        text += f" In the cluster as it was read: {trouble.advised().text}"
         subject = f"{trouble.kind.value} {trouble.subject}".rstrip()
+        text = f"{opening} {trouble.advised().text}"
         yield NightFinding(FindingKind.ONLY_IN_LAB, Rating.WARNING, text, subject=subject)
+        opening = "Also in the cluster as it was read:"

@@ -19,3 +19,15 @@ def test_troubles_that_the_lab_has_too_need_no_change() -> None:
 
     assert [finding.kind for finding in needed] == [FindingKind.ONLY_IN_LAB]
     assert needed[0].text.endswith(_PRINT_STOPS.text)
+
+
+def test_night_that_stops_in_the_lab_owes_nothing_to_a_change() -> None:
+    stops = NightFinding(FindingKind.STOPS, Rating.BAD, "Volume1 isn't healthy because HV02 is down.")
+
+    assert not list(needed_changes((stops,), as_read=(_PRINT_STOPS,)))
+
+
+def test_need_of_a_change_is_announced_once() -> None:
+    needed = list(needed_changes((), as_read=(_PRINT_STOPS, _NO_CONTROLLER)))
+
+    assert ["only the lab has" in finding.text for finding in needed] == [True, False]

@@ -11,8 +11,9 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PENDING, WHY, Brief
 from hvgui.cluster.results.harm import NO_HARM, NOT_FORECAST, Harm
 from hvgui.cluster.results.harm_answer import with_redundancy_second
+from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
 from hvgui.cluster.results.rating import NEUTRAL
-from hvgui.gui.jobs.answers.sentences import with_reasons, with_wait_in_quiet_line
+from hvgui.gui.jobs.answers.sentences import with_explanations, with_reasons, with_wait_in_quiet_line
 from hvgui.gui.jobs.answers.unknowns import with_unknowns
 from hvgui.gui.jobs.draft import ALREADY_SO_CODES, Draft
 from hvgui.gui.jobs.job import Job
@@ -39,7 +40,9 @@ def draft_answer(job: Job[Any], words: Brief, notes: Iterable[str] = (), reasons
         return _while_waiting(words)
     harm, worse = trial
     answer = judge(harm, worse, words)
-    if not harm.fails and words.code != NOT_FORECAST:
+    if answer.code == LAST_PARTNER:
+        answer = with_explanations(answer, (*notes, *reasons))  # The quiet line belongs to that warning.
+    elif not harm.fails and words.code != NOT_FORECAST:
         answer = replace(answer, outcome=" ".join(filter(None, (answer.outcome, *notes))))
         answer = with_reasons(answer, reasons)
     return with_wait_in_quiet_line(with_redundancy_second(_without_placed_notes(answer)))

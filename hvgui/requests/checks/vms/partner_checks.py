@@ -148,6 +148,8 @@ def _describe_others(last: LastPartners) -> Iterator[str]:
 def _describe_bond(last: LastPartners) -> str:
     if last.is_guess and last.is_alone:
         return "That is a guess from its name."
+    if last.is_alone and last.group.bond is Bond.CONTROLLERS:
+        return "Unless there is one elsewhere, users can't sign in while it's down."
     if last.is_guess:
         return "That they are partners is a guess from their names."
     return _BONDS.get(last.group.bond, "").format(name=last.group.name)

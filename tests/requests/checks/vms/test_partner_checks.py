@@ -141,7 +141,9 @@ def test_each_group_is_judged_alone() -> None:
 
 def test_renamed_or_promoted_vm_becomes_a_partner() -> None:
     cluster = cluster_of(vm(0, "A", guest=CONTROLLER), vm(1, "B", **OFF))
-    assert said(cluster) == ["A is the only domain controller that hvgui knows."]
+    assert said(cluster) == [
+        "A is the only domain controller that hvgui knows. Unless there is one elsewhere, users can't sign in while it's down."
+    ]
     cluster.put(replace(cluster.vms[SECOND], guest=CONTROLLER))
     assert said(cluster) != []
 

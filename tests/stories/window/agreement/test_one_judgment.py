@@ -12,13 +12,14 @@ from hvgui.cluster.results.harm import INTERRUPTS
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.overview.drops import DropOffers
+from hvgui.gui.model.objects import node_ref
 from hvgui.gui.shell.afterward_notices import AfterwardNotices
 from hvgui.lab.forecasts.as_submitted import forecast_as_submitted
 from hvgui.lab.forecasts.judge import reasons_of
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 from tests.harness.window.random_drafts import open_random_draft, pick_object
-from tests.harness.window.user_actions import cluster_of
+from tests.harness.window.user_actions import cluster_of, run_command, select_object
 
 _DIALOGS = {
     "vm.live-migrate-ask": "vm",
@@ -157,3 +158,15 @@ def test_notice_does_not_repeat_its_question(qtbot, furnished):
     qtbot.waitUntil(lambda: not app.bridge.findChild(AfterwardNotices)._titles)
 
     assert "domain controller" not in app.window.notice.text
+
+
+def test_pause_of_a_node_notes_the_redundancy_that_it_costs(qtbot, furnished):
+    lab = lab_of(nodes_of("AB", 64) + static_vm("WEB", "A", 8))
+    forecast = lab.forecast("pause-node", node="B")
+    app = furnished(lab.world.cluster.record())
+
+    select_object(app, node_ref(1))
+    run_command(app, "node.pause")
+
+    qtbot.waitUntil(lambda: "sustain a node failure" in app.window.notice.text)
+    assert forecast.brief.rating is Rating.GOOD
