@@ -20,7 +20,7 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 def lab(tmp_path: Path) -> Path:
     path = tmp_path / "uneven.hvlab"
     vms = tuple(small_vm(number, 0, gigabytes=2) for number in range(6))
-    write_lab(small_record(vms, nodes=3), path, seed=3, name="uneven")
+    write_lab(small_record(vms, nodes=3), path, seed=3, name="uneven", overwrite=False)
     return path
 
 

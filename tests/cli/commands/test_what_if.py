@@ -19,7 +19,13 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 @pytest.fixture
 def lab(tmp_path: Path) -> Path:
     path = tmp_path / "three.hvlab"
-    write_lab(small_record(tuple(small_vm(number, number) for number in range(3)), nodes=3), path, seed=3, name="three")
+    write_lab(
+        small_record(tuple(small_vm(number, number) for number in range(3)), nodes=3),
+        path,
+        seed=3,
+        name="three",
+        overwrite=False,
+    )
     return path
 
 

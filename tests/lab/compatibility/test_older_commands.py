@@ -16,6 +16,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
+from hvgui.exchange.files.permissions import Privacy
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.requests.core.request import Request
@@ -31,7 +32,7 @@ MOVED_AND_ATTACHED = Path(__file__).resolve().parents[2] / "data" / "moved-and-a
 def lab_of_faster_version(path: Path, *requests: Request) -> Path:
     """Save a lab in which each request has waited for the one before, and all work took half of today's time."""
     world = Lab.new(nodes=2, vms=4, platform="2022").world
-    file = LabFile.create(path, name="Before", seed=4)
+    file = LabFile.create(path, name="Before", seed=4, privacy=Privacy.USUAL)
     file.add_saved_state(0, saved_world.snapshot(world))
     recorder = Recorder()
     for request in requests:

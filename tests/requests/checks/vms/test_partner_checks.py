@@ -141,9 +141,8 @@ def test_each_group_is_judged_alone() -> None:
 
 def test_renamed_or_promoted_vm_becomes_a_partner() -> None:
     cluster = cluster_of(vm(0, "A", guest=CONTROLLER), vm(1, "B", **OFF))
-    assert said(cluster) == [
-        "A is the only domain controller that hvgui knows. Unless there is one elsewhere, users can't sign in while it's down."
-    ]
+    consequence = "Unless there is one elsewhere, users can't sign in while it's down."
+    assert said(cluster) == [f"A is the only domain controller that hvgui knows. {consequence}"]
     cluster.put(replace(cluster.vms[SECOND], guest=CONTROLLER))
     assert said(cluster) != []
 
