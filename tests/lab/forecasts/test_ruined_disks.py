@@ -38,7 +38,6 @@ def test_start_from_off_is_a_loss(tmp_path: Path, do: str, keys: dict[str, objec
     assert_is_loss(lab_with_gold(tmp_path), do, vm="GOLD", **keys)
 
 
-@pytest.mark.thorough
 def test_start_that_the_start_order_adds_is_a_loss(tmp_path: Path) -> None:
     lab = lab_with_gold(tmp_path)
     lab.ask("set-group-set", name="First", vms=["GOLD"])
@@ -46,7 +45,6 @@ def test_start_that_the_start_order_adds_is_a_loss(tmp_path: Path) -> None:
     assert_is_loss(lab, "start", vm="APP")
 
 
-@pytest.mark.thorough
 def test_automatic_start_with_a_node_is_a_loss(tmp_path: Path) -> None:
     lab = lab_with_gold(tmp_path, is_clustered=False)
     lab.ask("set-automatic-actions", vm="GOLD", start="start")
@@ -55,7 +53,6 @@ def test_automatic_start_with_a_node_is_a_loss(tmp_path: Path) -> None:
     assert_is_loss(lab, "power-on-node", node="A")
 
 
-@pytest.mark.thorough
 def test_resume_only_warns(tmp_path: Path) -> None:
     lab = lab_with_gold(tmp_path)
     cluster = lab.world.cluster
@@ -63,7 +60,6 @@ def test_resume_only_warns(tmp_path: Path) -> None:
     assert lab.forecast("start", vm="GOLD").brief.rating is Rating.WARNING
 
 
-@pytest.mark.thorough
 def test_disk_that_is_already_ruined_is_not_lost_again(tmp_path: Path) -> None:
     lab = lab_with_gold(tmp_path)
     for do in ("start", "shut-down"):

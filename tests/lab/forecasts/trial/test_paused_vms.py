@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.harm import HarmKind
+from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB, MIB, TIB, nanoseconds
@@ -15,6 +15,7 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.lab.forecasts.trial.paused_vms import PausedVmsTrial
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.vms.settings import SetNotes
 from tests.harness.clusters.space_labs import cluster_with, guest_of
@@ -77,3 +78,42 @@ def test_job_that_names_no_place_is_tried_the_same_way():
 
 def test_job_that_names_no_place_is_not_blamed_for_vms_that_stay_paused():
     assert _harm_of_any_job(_paused_world(), ExtendVolume(VOLUME2, 2 * TIB)).rating is Rating.GOOD
+
+
+def _tried(before, after, places=(), helped=(), harm=NO_HARM, *, is_late=False):
+    trial = PausedVmsTrial(before.cluster, places, helped)
+    trial.note_end(after)
+    return trial.added_to(harm, lambda: is_late)
+
+
+def _extended(world, size_bytes):
+    later = world.fork()
+    assert run.apply(later, ExtendVolume(VOLUME1, size_bytes), Silent()).accepted
+    return later
+
+
+def test_vm_that_gets_more_room_is_tried_although_nobody_names_it():
+    world = _paused_world()
+    after = _extended(world, 2 * TIB)
+    assert _tried(world, after).resumable == (0,)
+    assert after.cluster.vms[0].state is VmState.PAUSED_CRITICAL
+
+
+def test_vm_that_got_its_room_earlier_is_only_tried_if_it_is_named():
+    world = _extended(_paused_world(), 2 * TIB)
+    assert _tried(world, world).resumable == ()
+    assert _tried(world, world, helped=[0]).resumable == (0,)
+    assert _tried(world, world, [StoragePlace(VOLUME1)]).resumable == (0,)
+
+
+def test_paused_vms_add_to_the_other_harm_and_name_their_volume():
+    world = _paused_world()
+    other = Harm((VmHarm(7, "OTHER", HarmKind.STOP, 0, 5.0),), is_complete=False)
+    harm = _tried(world, _extended(world, TIB + GIB), harm=other)
+    assert [(entry.vm, entry.full_volume) for entry in harm.vms] == [(0, VOLUME1), (7, None)]
+    assert not harm.is_complete
+
+
+def test_trial_of_paused_vms_that_runs_out_of_time_is_not_complete():
+    world = _paused_world()
+    assert not _tried(world, _extended(world, 2 * TIB), is_late=True).is_complete
