@@ -110,3 +110,8 @@ def test_row_only_speaks_of_each_node_if_several_have_enough():
     assert (item.short_text, item.sentence) == ("Each node has enough memory", "Why.")
     assert row_of([good, _answer(StandingQuestion.PROCESSORS, Rating.GOOD)]) == (good,)
     assert row_of([good, _answer(MEMORY, node=1)]) == (_answer(MEMORY, node=1),)
+
+
+def test_several_volumes_with_room_show_the_one_that_fills_first():
+    first, later = (_answer(SPACE, Rating.GOOD, after=days) for days in (90.0, 400.0))
+    assert row_of([later, first]) == (first,)

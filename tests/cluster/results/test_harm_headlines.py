@@ -263,3 +263,26 @@ def test_lost_redundancy_only_takes_the_quiet_line_from_good_news():
 def test_red_findings_of_a_job_that_works_are_all_amber():
     brief = with_color_of_harm(replace(NO_QUORUM, remarks=(replace(RISK, rating=Rating.BAD),)), NO_HARM)
     assert (brief.rating, brief.remarks) == (Rating.WARNING, (RISK,))
+
+
+def test_lost_data_leads_even_behind_other_remarks():
+    loss = Remark(Rating.WARNING, "Its changes are lost.", answers.DATA_LOSS, "VM0")
+    assert with_color_of_harm(replace(READY, remarks=(RISK, loss)), Harm(loses_data=True)).code == loss.code
+
+
+def test_green_words_do_not_tell_the_harm_of_the_jobs_own_work():
+    assert with_color_of_harm(READY, _harm(_vm(0, is_part_of_job=True))).sentence == "VM0 would be down"
+
+
+def test_note_on_other_disks_comes_last_in_a_running_job():
+    note = Remark.note("Other VMs shouldn't notice.")
+    running = Brief("Copying", Rating.IN_PROGRESS, (Remark.note("It waits."),))
+    assert answers.with_slow_disks(running, [note]).remarks == (*running.remarks, note)
+
+
+def test_statement_without_a_short_form_keeps_its_forecast_or_else_its_sentence():
+    link = Statement(Aspect.NETWORK, Rating.WARNING, "", "A link is down.", "A link will be down.", "A")
+    told = replace(READY, remarks=(Remark(link.rating, "Told.", *link.key),))
+    reasons = answers.reasons_of_job(told, Assessment((link,), n_minus_1="no"), [], "Then")
+    assert [reason.text for reason in reasons] == [link.forecast]
+    assert answers.remarks_on_job(Assessment((replace(link, forecast=""),)))[0].text == link.sentence

@@ -125,3 +125,15 @@ def test_sentence_only_counts_as_a_reason_once_it_has_displaced_another():
     assert extended(READY, [FULL]).reasons == (FULL,)
     assert READY.reasons == ()
     assert (Brief("Waiting").leading_risk, READY.with_lead(FULL).leading_risk) == (None, FULL)
+
+
+def test_displaced_sentence_is_a_remark_if_it_is_trouble_or_the_quiet_line_is_taken():
+    explained = replace(READY, outcome="Soon.")
+    assert (led_by(explained, FULL).outcome, led_by(explained, FULL).remarks) == ("Soon.", (READY.lead,))
+    slow = Brief("It is slow", Rating.WARNING)
+    assert (led_by(slow, FULL).outcome, led_by(slow, FULL).remarks) == ("", (slow.lead,))
+
+
+def test_remark_of_another_color_does_not_speak_for_a_verdict():
+    verdict = Remark(Rating.BAD, "The verdict.", "", "")
+    assert briefs.judged(replace(READY, remarks=(FULL,)), verdict).lead == verdict

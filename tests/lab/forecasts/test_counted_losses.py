@@ -13,9 +13,11 @@ from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.client_losses import count_client_losses
 from hvgui.lab.messages.frames import Aftermath, Forecast
+from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import SetNotes
 from tests.harness.clusters.changed_clusters import change, cluster_of, task_of, vm_on
+from tests.harness.clusters.small_cluster import CLIENTS
 
 OWN, OTHER, OFF = 0, 1, 2
 NOTES = SetNotes(OWN, "Ours")
@@ -91,3 +93,7 @@ def test_video_that_lacked_room_before_is_not_the_jobs_loss():
     for link in list(cluster.links.values()):
         change(cluster, link, bytes_per_second=1000.0)
     assert _losses(cluster=cluster) == (0, 0, 0.0)
+
+
+def test_slow_link_stalls_no_video_of_a_vm_that_is_off():
+    assert _losses(SetLinkSpeed(0, CLIENTS, 1000.0)) == (0, 1, None)

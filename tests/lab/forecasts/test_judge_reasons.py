@@ -70,8 +70,8 @@ def test_assessed_blackouts_do_not_hide_a_restart():
     assert CLIENTS.forecast in texts
 
 
-def test_failure_leads_the_harm_of_the_jobs_own_work():
-    assert judge(replace(FAILS, vms=(RESTART,))).lead == FAILURE
+def test_failing_job_does_not_tell_the_price_of_its_work():
+    assert reasons_of(judge(replace(FAILS, vms=(RESTART,)))) == [FAILURE]
 
 
 def test_words_may_tell_a_failure_by_its_code_or_by_the_key_of_any_refusal():
@@ -139,3 +139,15 @@ def test_lines_of_objects_have_the_quiet_line_and_the_notes_but_no_good_news():
     judgment = Brief("", outcome="Why.", remarks=(note, Remark.good_news("Fine."))).with_lead(CHECK)
     assert lines_by_object(judgment, ["A", "B"]) == {"A": [replace(CHECK, text="A check warns. Why.")], "B": [note]}
     assert lines_by_object(judgment, []) == {}
+
+
+def test_other_words_beside_a_failure_do_not_turn_red():
+    words = Brief("It won't work", Rating.GOOD, (Remark.note("It waits."),), code=WILL_FAIL)
+    assert judge(FAILS, words=words).remarks == words.remarks
+
+
+def test_vm_that_stays_down_beside_the_jobs_own_harm_is_named_once():
+    offline = replace(RESTART, seconds=None, is_part_of_job=False)
+    assessed = Statement(Aspect.UNAVAILABLE, Rating.BAD, "", "", "WEB will be unavailable.", "")
+    texts = _texts(judge(Harm((offline, BLACKOUT)), Assessment((assessed,))))
+    assert texts == ["WEB would stay offline.", "Clients of SQL will notice."]

@@ -66,3 +66,13 @@ def test_disk_that_is_already_ruined_is_not_lost_again(tmp_path: Path) -> None:
         lab.ask(do, vm="GOLD")
         lab.run_until_idle()
     assert lab.forecast("start", vm="GOLD").brief.rating is not Rating.BAD
+
+
+def test_job_does_not_answer_for_a_parent_that_stays_off_or_starts_anyway(tmp_path: Path) -> None:
+    lab = lab_with_gold(tmp_path, is_clustered=False)
+    assert not lab.forecast("set-notes", vm="APP", notes="Ours").harm.loses_data
+    lab.ask("set-automatic-actions", vm="GOLD", start="start")
+    lab.ask("shut-down-node", node="A")
+    lab.run_until_idle()
+    lab.ask("power-on-node", node="A")
+    assert not lab.forecast("set-notes", vm="APP", notes="Ours").harm.loses_data

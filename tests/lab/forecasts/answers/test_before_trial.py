@@ -175,3 +175,7 @@ def test_each_cause_of_leaving_out_has_one_warning_with_its_first_reason():
         (Rating.WARNING, "VM01 is left out. Busy.", "busy", "VM01"),
     ]
     assert left_out_warnings(cluster, refused, is_over=True)[1].text == "VM01 was left out. Busy."
+
+
+def test_evicted_node_leaves_the_others_their_votes():
+    assert foreseen_losses(cluster_of(nodes=5), [EvictNode(0), EvictNode(1), EvictNode(2)]) == []

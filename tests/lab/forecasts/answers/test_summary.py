@@ -9,16 +9,20 @@ from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.tasks import Guess, MigrationResult, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.harm import NOT_FORECAST, WILL_FAIL, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
+from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.answers.checkpoint_time import is_checkpoint_time_unknown
-from hvgui.lab.forecasts.answers.forecast_rating import rate_forecast
+from hvgui.lab.forecasts.answers.forecast_rating import rate_forecast, with_own_words
 from hvgui.lab.forecasts.answers.forecast_text import coming_losses
 from hvgui.lab.forecasts.answers.guessed_times import real_blackout, with_time_range
 from hvgui.lab.forecasts.answers.summary import ForecastRun, summarize_ends, summarize_runs, with_losses_of_runs
+from hvgui.lab.forecasts.forecast import forecast as forecast_of
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -162,3 +166,29 @@ def test_real_checkpoint_only_has_a_time_if_it_writes_memory(request_, is_unknow
     vms = (vm_on(0, 0), vm_on(0, 1, state=VmState.OFF))
     assert is_checkpoint_time_unknown(cluster_of(*vms, release="2012 R2", gaps=IMPORTED), request_) is is_unknown
     assert not is_checkpoint_time_unknown(cluster_of(*vms), request_)
+
+
+def test_text_of_a_forecast_is_a_note_if_the_quiet_line_is_taken():
+    for brief in (Brief("Down", Rating.BAD, outcome="Why."), Brief("Last. Others.", Rating.WARNING, code=LAST_PARTNER)):
+        assert with_own_words(brief, "Its text.") == replace(brief, remarks=(Remark.note("Its text."),))
+
+
+def test_only_a_known_fault_leads_the_consequences_of_a_failure():
+    check, fault = (Remark(Rating.WARNING, f"A {code}.", code, "A") for code in ("check", "fault"))
+    harm = Harm(caveats=(check, fault), fault_codes=frozenset({"fault"}))
+    assert rate_forecast([CrashNode(0)], "Its text.", Forecast("succeeded", "", harm=harm), Assessment()).lead == fault
+
+
+def test_checkpoint_that_interrupts_nobody_does_not_stand_for_other_harm():
+    taken = forecast_of(new_world(cluster_of(vm_on(0, 0, 1)).record()), TakeSnapshot(0), runs=1)
+    stopped = replace(taken, harm=Harm((replace(BLACKOUT, kind=HarmKind.STOP),)))
+    assert rate_forecast([TakeSnapshot(0)], "Its text.", stopped, Assessment()).sentence == "VM00 would be down"
+
+
+@pytest.mark.parametrize(
+    ("kind", "converged", "converges"), [(LIVE, True, True), (LIVE, False, False), (TaskKind.MOVE, False, True)]
+)
+def test_only_a_live_migration_can_fail_to_converge(kind, converged, converges):
+    task = _ended(kind=kind)
+    ends = [replace(task, result=replace(task.result, converged=converged)), replace(task, result=None)]
+    assert summarize_ends(cluster_of(vm_on(0)), ends).converges is converges

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
@@ -117,3 +118,14 @@ def test_paused_vms_add_to_the_other_harm_and_name_their_volume():
 def test_trial_of_paused_vms_that_runs_out_of_time_is_not_complete():
     world = _paused_world()
     assert not _tried(world, _extended(world, 2 * TIB), is_late=True).is_complete
+
+
+def test_room_of_a_vm_is_that_of_its_fullest_volume():
+    world = _paused_world()
+    vm = world.cluster.vms[0]
+    roomy = replace(vm.disks[0], name="data", controller=Controller.SCSI, volume=VOLUME2)
+    after = _extended(world, 2 * TIB)
+    for cluster in (world.cluster, after.cluster):
+        cluster.put(replace(cluster.vms[0], disks=(*vm.disks, roomy)))
+        cluster.put(replace(cluster.volumes[VOLUME2], size_bytes=8 * TIB))
+    assert _tried(world, after).resumable == (0,)
