@@ -129,3 +129,13 @@ def test_room_of_a_vm_is_that_of_its_fullest_volume():
         cluster.put(replace(cluster.vms[0], disks=(*vm.disks, roomy)))
         cluster.put(replace(cluster.volumes[VOLUME2], size_bytes=8 * TIB))
     assert _tried(world, after).resumable == (0,)
+
+
+def test_vm_that_runs_on_a_full_volume_does_not_count_as_paused():
+    world = _paused_world()
+    world.cluster.put(replace(world.cluster.vms[0], state=VmState.RUNNING))
+    assert _tried(world, world, [StoragePlace(VOLUME1)]) == NO_HARM
+
+
+def test_vm_that_the_job_removes_is_not_tried():
+    assert _tried(_paused_world(), new_world(cluster_with().record())) == NO_HARM
