@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from math import inf
 from pathlib import Path
 
 import pytest
 
 from hvgui import Lab
+from hvgui.cluster.rules.measurements import time_ranges
+from hvgui.cluster.rules.measurements.time_ranges import WorkKind
 from hvgui.cluster.rules.measurements.timed_jobs import TimedPace
 from hvgui.cluster.values.units import GIB
+from hvgui.engine.storage import transfers
+from tests.harness.clusters.changed_clusters import cluster_of
+from tests.harness.clusters.small_cluster import small_vm
 from tests.harness.inventories.read_in_full import full_inventory, imported
 
 ENTERED_SECONDS = 20.0
@@ -81,3 +87,27 @@ def test_fast_end_of_the_range_is_no_faster_than_the_path(tmp_path: Path) -> Non
 @pytest.mark.parametrize(("path_speed", "fast"), [(900e6, 800e6), (600e6, 600e6), (500e6, 500e6)])
 def test_path_that_carries_the_usual_pace_still_limits_the_fast_one(path_speed: float, fast: float) -> None:
     assert TimedPace(200e6, 500e6, 800e6).within(path_speed) == TimedPace(200e6, 500e6, fast)
+
+
+@pytest.mark.parametrize(("on_refs", "with_odx"), [(None, None), (1.0, None), (None, 1.0)])
+def test_either_unread_refs_or_unknown_odx_may_do_the_work(on_refs, with_odx, monkeypatch) -> None:
+    monkeypatch.setattr(time_ranges, "_seconds_if_unread_refs", lambda *_: on_refs)
+    monkeypatch.setattr(time_ranges, "_seconds_if_unknown_odx", lambda *_: with_odx)
+    (file,) = small_vm().disks
+
+    assert time_ranges.may_be_offloaded(cluster_of(), WorkKind.COPY, file, None) is bool(on_refs or with_odx)
+
+
+@pytest.mark.parametrize(("has_odx", "only_entered"), [(False, False), (None, True)])
+def test_link_that_was_read_only_counts_if_the_bytes_must_cross_it(has_odx, only_entered, tmp_path, monkeypatch):
+    lab = lab_with_time_of("clone", tmp_path, has_odx=has_odx)
+    asked = set()
+
+    def no_limit(*_, only_entered: bool) -> float:
+        asked.add(only_entered)
+        return inf
+
+    monkeypatch.setattr(transfers, "max_known_speed", no_limit)
+    seconds_of(lab, "clone")
+
+    assert asked == {only_entered}
