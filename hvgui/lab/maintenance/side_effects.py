@@ -112,8 +112,9 @@ class SideEffectWatch:
         if blockers(problems):
             return
         warnings = [problem for problem in problems if problem.code not in (*_SHOWN_BY_THE_NIGHT, LAST_PARTNER)]
-        for vms in () if self._choices.has_failure else _down_together(watch):
-            warnings += last_partner_warnings(cluster, (), vms)
+        if not self._choices.has_failure:
+            for vms in _down_together(watch):
+                warnings += last_partner_warnings(cluster, (), vms)
         yield from (caveat for caveat in caveats_of_job((plan,), warnings) if caveat.rating.is_trouble)
 
     def _as_finding(self, batch: tuple[NodeId, ...], warning: AfterwardAnswer) -> NightFinding:
