@@ -13,6 +13,7 @@ from dev_setup.console import ROOT, print_heading, print_status
 from dev_setup.environment import Environment
 
 SYSTEM_MODULES = (
+    "_winapi",
     *("builtins", "ctypes", "errno", "faulthandler", "fcntl", "locale", "mmap", "msvcrt", "multiprocessing"),
     *(
         "ntpath",

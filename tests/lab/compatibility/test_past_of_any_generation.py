@@ -230,3 +230,21 @@ def test_command_of_another_branch_is_refused(tmp_path: Path) -> None:
         other = next(mark for mark in lab.timeline.commands if not mark.on_line)
         with pytest.raises(LabError, match="isn't in the history of this branch"):
             lab.answer(lab.session.look_at(other.time_ns, command=other.number))
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("undo_count", [1, 2, 3])
+def test_undo_to_a_command_that_has_to_wait_is_redone_or_continued(undo_count: int, tmp_path: Path) -> None:
+    """In this lab of 0.2, the last four commands follow a storage migration that takes longer today."""
+    path = Path(shutil.copyfile(LABS / "0.2" / "3-2025-storage.hvlab", tmp_path / "old.hvlab"))
+    with driven(path) as lab:
+        stored = lab.timeline
+        for _ in range(undo_count):
+            assert lab.answer(lab.session.undo()).accepted
+        for _ in range(undo_count):
+            assert lab.answer(lab.session.redo()).accepted
+        assert (lab.timeline.commands, lab.timeline.present_ns) == (stored.commands, stored.present_ns)
+        for _ in range(undo_count):
+            assert lab.answer(lab.session.undo()).accepted
+        do_something(lab)
+    assert verify(path).difference is None

@@ -8,7 +8,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import PENDING, WHY, Brief
+from hvgui.cluster.results.brief import PENDING, WHY, Brief, RedundancyNote, Remark
 from hvgui.cluster.results.harm import NO_HARM, NOT_FORECAST, Harm
 from hvgui.cluster.results.harm_answer import with_redundancy_second
 from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
@@ -64,7 +64,12 @@ def _without_placed_notes(answer: Brief) -> Brief:
     """Return the answer without the listed notes that the dialog has in its quiet line or behind Why?."""
     explanations = (line for detail in answer.details if detail.link == WHY for line in detail.lines)
     placed = " ".join((answer.outcome, *explanations))
-    return answer.without(lambda remark: remark.rating is NEUTRAL and remark.text in placed)
+
+    def is_placed(remark: Remark) -> bool:
+        # Lost redundancy stays in view, even if it's explained too.
+        return remark.rating is NEUTRAL and not isinstance(remark, RedundancyNote) and remark.text in placed
+
+    return answer.without(is_placed)
 
 
 def _while_waiting(words: Brief) -> Brief:
