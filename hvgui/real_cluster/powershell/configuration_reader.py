@@ -26,6 +26,8 @@ from hvgui.real_cluster.powershell.vm_reading_plan import VmReadingPlan
 STALL_MS = 20_000
 """After the first full reading, parts are only delivered if the collector stalls this long. Each costs an import."""
 _LONGEST_VM_READING_MS = 120_000
+_MS_PER_FURTHER_VM = 10_000
+"""A VM takes about 18 queries. A series can ask for all VMs of a node at once."""
 _FILLED_BY_NODES = ("problems", "hosts", "vms")
 _log = logging.getLogger(__name__)
 
@@ -138,7 +140,8 @@ class ConfigurationReader:
     def _on_collector_step(self, options: CollectorOptions, began_ms: int, step: CollectorStep) -> None:
         if self._source.closed.is_set():
             raise _ClosedError
-        if options.only_vms and self._source.clock() - began_ms > _LONGEST_VM_READING_MS:
+        limit_ms = _LONGEST_VM_READING_MS + _MS_PER_FURTHER_VM * (len(options.only_vms) - 1)
+        if options.only_vms and self._source.clock() - began_ms > limit_ms:
             raise InventoryError(f"{options.only_node} hasn't answered.")
         for kind, content in step.parts:
             inventory = collected_sections(content)

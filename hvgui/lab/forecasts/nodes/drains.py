@@ -58,6 +58,8 @@ def forecast_drain(
     request: Drain | tuple[Drain, ...],
     pause: Callable[[], None] | None,
     clock: Callable[[], float],
+    *,
+    is_patient: bool = False,
 ) -> Forecast:
     """Return the forecast of one drain, or of several that are requested at once. The simulation isn't changed."""
     began_seconds = clock()
@@ -73,7 +75,10 @@ def forecast_drain(
         outcomes.append(outcome)
 
     nodes = {drain.node for drain in drains}
-    trial.run_to_end(deadline_check(began_seconds + MAX_DRAIN_SECONDS, pause, clock))
+    if is_patient:
+        trial.run_until_end_or_stall()
+    else:
+        trial.run_to_end(deadline_check(began_seconds + MAX_DRAIN_SECONDS, pause, clock))
     is_late = deadline_check(clock() + MAX_WATCH_SECONDS, pause, clock)
 
     results = (operation_result(fork, outcome.operation) for outcome in outcomes)
