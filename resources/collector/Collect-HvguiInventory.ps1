@@ -126,7 +126,7 @@ if ($args.Count -gt 0) {
 
 $FormatName = 'hvgui-inventory'
 $FormatVersion = 1
-$CollectorVersion = '3.6'
+$CollectorVersion = '3.7'
 
 # This script and the parallel session that queries each node both need everything below.
 $Functions = {
@@ -4015,6 +4015,24 @@ function Write-OnlyVms {
     Write-Inventory $target $inventory $Problems @(@{ Vms = ConvertTo-JsonText $vmTables })
 }
 
+# The state of Cluster-Aware Updating. Its query can fail while nodes restart, and the script of a drain asks again.
+function Get-UpdateRun {
+    try {
+        $run = ClusterAwareUpdating\Get-CauRun -ClusterName $clusterAddress -WarningAction SilentlyContinue
+    }
+    catch {
+        return $null
+    }
+    if ($null -eq $run) {
+        return $null
+    }
+    if (@('RunNotInProgress', 'RunFailed') -contains [string] $run) {
+        return [string] $run
+    }
+    # A run in progress can also come as an object.
+    return 'RunInProgress'
+}
+
 # What the cluster itself tells. $ClusterDisks gets what is needed to ask its nodes about its disks.
 function Add-ClusterSections {
     param($inventory, $found, $nodes, $ClusterDisks)
@@ -4025,6 +4043,10 @@ function Add-ClusterSections {
         'SMBBandwidthLimitFactor', 'AutoBalancerMode', 'AutoBalancerLevel', 'PreferredSite', 'ClusterEnforcedAntiAffinity',
         'DrainOnShutdown', 'AdministrativeAccessPoint')
     $inventory['cluster'] = Get-Fields $found (Select-ExistingNames $clusterProperties (Get-ClusterBuild $found $nodes))
+
+    if ($InParts -and $null -ne (Get-Command ClusterAwareUpdating\Get-CauRun -ErrorAction SilentlyContinue)) {
+        $inventory['cluster']['UpdateRun'] = Get-UpdateRun
+    }
 
     # Which networks live migration takes, as lists of ids with semicolons between them.
     $settings = Invoke-Question 'networks for live migration' {

@@ -481,6 +481,15 @@ class AbsentSetting(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The nodes or the VMs that lack it. Empty for a setting of the cluster."""
 
 
+class UpdateRun(enum.Enum):
+    """What Cluster-Aware Updating is doing. The values are those of Get-CauRun."""
+
+    NONE = "RunNotInProgress"
+    RUNNING = "RunInProgress"
+    FAILED = "RunFailed"
+    """Waiting doesn't end this, and nothing is being updated."""
+
+
 class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Where a lab may be better than its real cluster: what wasn't read, and what was read but isn't simulated."""
 
@@ -500,6 +509,8 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The volumes that were read as offline. The lab lacks the cause, so it can always bring them online."""
     failed_links: tuple[tuple[NodeId, NetworkId], ...] = ()
     """The links that were read as down. The lab lacks the cause, so it can always restore them."""
+    update_run: UpdateRun | None = None
+    """None: it wasn't read. Only the readings of a followed cluster ask."""
 
     @property
     def is_partial(self) -> bool:

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import AccessBarrier, FactGaps, Topic
+from hvgui.cluster.records.gaps import AccessBarrier, FactGaps, Topic, UpdateRun
 from hvgui.cluster.records.joined_logs import packed_excerpts
 from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
@@ -132,6 +132,7 @@ _SIGNS_OF_OTHER_OBJECTS = (
 _SIGNS_OF_A_NODE = ("nodeweight", "dynamicweight", "nodename", "nodeinstanceid", "drainstatus", "nodehighestversion")
 _MAX_LIMITS_NAMED = 20
 _DEEPEST_LIST = 8
+_UPDATE_RUNS: dict[int | str, UpdateRun] = {run.value.lower(): run for run in UpdateRun}
 _USUAL_ORIGINS = {
     Input.MEMORY_WRITES: Origin(Source.ESTIMATED, "from its memory demand and processor usage"),
     Input.CLIENTS: Origin(Source.ASSUMED, "Windows doesn't report them"),
@@ -190,6 +191,7 @@ def _imported(root: PsObject, path: Path, findings: Findings, recorded: Sequence
         has_no_made_up_paths=True,
         offline_volumes=offline_volumes(cluster),
         failed_links=failed_links(cluster),
+        update_run=root.child("cluster").one_of(_UPDATE_RUNS, "UpdateRun"),
     )
     known_gaps = with_pending(with_last_known(known_gaps, cluster, parts, findings), root)
 

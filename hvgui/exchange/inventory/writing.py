@@ -207,6 +207,7 @@ def _cross_site_heartbeat(record: ClusterRecord) -> dict[str, Value]:
 def _cluster_settings(record: ClusterRecord) -> dict[str, Value]:
     heartbeat = record.heartbeat
     return {
+        **({} if record.gaps.update_run is None else {"UpdateRun": record.gaps.update_run.value}),
         "DynamicQuorum": int(record.profile.features.dynamic_quorum),
         "SameSubnetDelay": heartbeat.same_subnet_delay_ms,
         "SameSubnetThreshold": heartbeat.same_subnet_threshold,
