@@ -177,6 +177,15 @@ class FreedSpace(msgspec.Struct, frozen=True):
     size_bytes: int
 
 
+class SkippedTurn(msgspec.Struct, frozen=True):
+    """The steps of a VM that a sequence has left out, because somebody else has changed that VM."""
+
+    reason: str
+    """A sentence that names the VM."""
+    step_ids: tuple[str, ...]
+    goals: tuple[StepGoal, ...]
+
+
 class SequencePlace(msgspec.Struct, frozen=True, omit_defaults=True):
     """Where a step stands among several that were confirmed together, and are sent one after the other."""
 
@@ -194,6 +203,7 @@ class SequencePlace(msgspec.Struct, frozen=True, omit_defaults=True):
     """How long a guest needs after its start, as entered in the confirmation. 0: its boot is assumed."""
     freed: tuple[FreedSpace, ...] = ()
     """What the steps before it have freed."""
+    skipped: tuple[SkippedTurn, ...] = ()
 
 
 class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
@@ -359,6 +369,8 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     """None: no reading has shown that, or the step creates no VM. The end is recorded again when this changes."""
     files: tuple[FilePlace, ...] = ()
     """Where a move that isn't done has left its files. Empty: no reading since its end has shown that."""
+    has_stalled: bool = False
+    """Whether hvgui has stopped waiting by itself, because the work showed no progress."""
 
 
 class SequenceBreak(msgspec.Struct, frozen=True, omit_defaults=True, tag="break"):
@@ -373,6 +385,8 @@ class SequenceBreak(msgspec.Struct, frozen=True, omit_defaults=True, tag="break"
     """The state in which the step's VM was left. None: no reading could tell."""
     is_wanted: bool = False
     """Whether the user has asked for the end between two VMs, so that nothing has gone wrong."""
+    skipped: tuple[SkippedTurn, ...] = ()
+    """All turns that the sequence has left out. They are recorded in a break even if every other step is done."""
 
 
 class SequenceFinished(msgspec.Struct, frozen=True, tag="finished"):

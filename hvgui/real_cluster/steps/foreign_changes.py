@@ -1,4 +1,4 @@
-"""Tells whether somebody else has changed or started a VM while a sequence has it off.
+"""Tells whether somebody else has changed or started a VM while a sequence has it off, or before its turn.
 
 Every field of the VM's record is compared, unless it changes by itself, or the rehearsal of the last step has changed
 it. So a field that is added to the record counts without a word here.
@@ -108,7 +108,27 @@ def name_foreign_change(vm_id: str, before: Cluster, now: Cluster, own: OwnChang
     new = _find_vm(vm_id, now)
     if old is None or new is None:
         return ""
-    for field in (*_list_changed_fields(before, old, now, new, own), *_list_undone_fields(now, new, own)):
+    fields = (*_list_changed_fields(before, old, now, new, own), *_list_undone_fields(now, new, own))
+    return _name_first_read(fields, before, old, now, new)
+
+
+def name_change_of_files(vm_id: str, before: Cluster, now: Cluster) -> str:
+    """Return whether the disks or the folders of a VM have changed, which is all that a move depends on."""
+    old = _find_vm(vm_id, before)
+    new = _find_vm(vm_id, now)
+    if old is None or new is None:
+        return ""
+    fields = ["disks"] if _list_disk_values(old) != _list_disk_values(new) else []
+    if _list_folder_values(old) != _list_folder_values(new):
+        fields.append("folders")
+    return _name_first_read(fields, before, old, now, new)
+
+
+def _name_first_read(
+    fields: Iterable[str], before: Cluster, old: VirtualMachine, now: Cluster, new: VirtualMachine
+) -> str:
+    """Return the subject of the first field that both readings have."""
+    for field in fields:
         subject = _SUBJECTS.get(field, _OTHER)
         topics = (Topic.NODE, Topic.VMS, *subject.topics)
         was_missed = has_reading_missed(before, topics, old.owner, old.id)
@@ -162,7 +182,7 @@ def _list_values(cluster: Cluster, vm: VirtualMachine, *, with_files: bool) -> _
         **{("memory", part): value for part, value in memory_values(vm.memory.settings).items()},
         **{("scheduling", part): value for part, value in msgspec.structs.asdict(vm.scheduling).items()},
         **{("dvd", disc.path.casefold()): True for disc in vm.discs},
-        **{("folders", folder.use): folder.path.casefold() for folder in vm.folders},
+        **_list_folder_values(vm),
         ("devices",): [device.kind for device in vm.devices],
         **_list_adapter_values(cluster, vm),
         **_list_disk_values(vm),
@@ -182,6 +202,10 @@ def _list_adapter_values(cluster: Cluster, vm: VirtualMachine) -> _Values:
         settings = msgspec.structs.replace(adapter, mac=mac, network=None, switch=switch_name(cluster, adapter))
         values |= {("adapters", place, part): value for part, value in msgspec.structs.asdict(settings).items()}
     return values
+
+
+def _list_folder_values(vm: VirtualMachine) -> _Values:
+    return {("folders", folder.use): folder.path.casefold() for folder in vm.folders}
 
 
 def _list_disk_values(vm: VirtualMachine) -> _Values:

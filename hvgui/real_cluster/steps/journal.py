@@ -24,6 +24,7 @@ from hvgui.exchange.recording.step_records import (
     SentStep,
     SequenceBreak,
     SequenceFinished,
+    SkippedTurn,
     StepAnswer,
     StepCause,
     StepEnd,
@@ -131,11 +132,19 @@ class StepJournal:
         if self._by_id[step_id].awaits_boot:
             self._record(SequenceFinished(self._next_time_ms(step_id), step_id))
 
-    def break_sequence(self, step_id: str, reason: str, reading: LightReading, *, is_wanted: bool = False) -> None:
+    def break_sequence(
+        self,
+        step_id: str,
+        reason: str,
+        reading: LightReading,
+        skipped: tuple[SkippedTurn, ...] = (),
+        *,
+        is_wanted: bool = False,
+    ) -> None:
         """Record that nothing follows a step, and in which state a reading shows its VM."""
         goal = self._by_id[step_id].sent.goal
         seen = GoalInReading(goal, reading, self._session.follower.configuration)
-        broken = SequenceBreak(self._next_time_ms(step_id), step_id, reason, is_wanted=is_wanted)
+        broken = SequenceBreak(self._next_time_ms(step_id), step_id, reason, is_wanted=is_wanted, skipped=skipped)
         if seen.vm is not None:
             state = seen.vm.state if seen.is_answered else None
             broken = replace(broken, vm_name=seen.vm.name or "The VM", vm_state=state)
@@ -168,7 +177,7 @@ class StepJournal:
             shows_result = step.shows_result and cause in (StepCause.ERROR, StepCause.WRONG_RESULT)
             time_ms = self._next_time_ms(step_id)
             end = StepEnd(time_ms, step_id, cause, error, result.output, timed_job, shows_result, silent_nodes)
-            self._record(replace(end, files=files))
+            self._record(replace(end, files=files, has_stalled=step.has_stalled))
         if cause.is_final:
             self._open.pop(step_id, None)
 
@@ -228,6 +237,7 @@ class StepJournal:
             if not self._awaits_turn_off(step):
                 self._judge(step, update)
         self._note_left_vms(update)
+        self._note_stale_roles(update)
         for fixed in find_fixed_failures(self.steps, update):
             if not self._lacks_started_vm(fixed, update):
                 self.close_failure(fixed.sent.id)
@@ -242,6 +252,17 @@ class StepJournal:
             left_vm = read_left_vm(step, Cluster(update.record))
             if left_vm != step.end.left_vm:
                 self._record(replace(step.end, left_vm=left_vm))
+
+    def _note_stale_roles(self, update: Update) -> None:
+        """Record that files have moved after hvgui had stopped watching, so that their role is offered its refresh."""
+        for step in self.steps:
+            if step.end is None or not step.may_leave_stale_role:
+                continue
+            seen = GoalInReading(step.sent.goal, update.reading, update.configuration)
+            kind = kind_of(seen.goal)
+            is_moving = any(job.vm == seen.goal.vm for job in seen.running_jobs)
+            if seen.is_answered and not is_moving and any(file.is_moved for file in kind.file_places(seen)):
+                self._record(replace(step.end, files=kind.file_places(seen)))
 
     def _lacks_started_vm(self, step: ExecutedStep, update: Update) -> bool:
         """Return whether a sequence has failed after its last step, and the VM that it waited for still isn't up."""
@@ -261,12 +282,15 @@ class StepJournal:
             cause = step.cause_without_settings(read_ms)
             needs_settings = step.result is not None and read_ms - settings_read_ms >= READ_AGAIN_MS
         else:
+            step.note_work(seen)
             cause = step.cause_after(evidence, read_ms, settings_read_ms)
             needs_settings = step.needs_settings(read_ms, settings_read_ms)
         if cause is not None:
             is_read = evidence is not StepEvidence.NO_ANSWER and settings_read_ms > step.quiet_from_ms
             files = kind_of(goal).file_places(seen) if is_read and cause is not StepCause.CONFIRMED else ()
             self._end(step, cause, seen.silent_nodes, files)
+            if cause is StepCause.READ_TOO_LATE and goal.has_role:
+                self.ask_for_settings(goal)
             return
         if step.answered_ms == read_ms:
             self._forget_silence(step.sent.id)

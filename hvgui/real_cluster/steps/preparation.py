@@ -1,11 +1,12 @@
-"""A proposal that has been asked for, and waits until the settings of its VMs have been read again.
+"""A proposal that has been asked for, and waits until what decides it has been read again.
 
 Only states are polled. The settings that a confirmation would otherwise compare with can be an hour old.
+A drain depends on the pool, on Cluster-Aware Updating and on all VMs of its node, so it waits for a full reading.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 
@@ -13,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed, last_known_of
@@ -27,6 +29,7 @@ from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.selected_vms import SelectedVms, why_not_start
 from hvgui.real_cluster.steps.stale_requests import takes_change_back
 from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm
 
 _NAMED_VMS = 3
@@ -48,6 +51,7 @@ class Preparation:
     awaited: str = ""
     """A sentence on what it waited for at the last reading."""
     _unread_vms: set[VmId] = field(default_factory=set)
+    _is_cluster_unread: bool = False
 
     @property
     def concerned_vms(self) -> set[VmId | None]:
@@ -55,8 +59,11 @@ class Preparation:
         return {*self.selected_vms, *(request.named_vm for request in self.requests)}
 
     def begin_reading(self, live: LiveCluster, cluster: Cluster) -> None:
-        """Ask for the settings of the VMs."""
+        """Ask for the settings of the VMs, or for those of the whole cluster."""
         self.asked_ms = live.recording_clock.now_ms()
+        self._is_cluster_unread = _needs_cluster(self.requests)
+        if self._is_cluster_unread:
+            live.source.read_fully(is_urgent=True)
         for request in filter(_needs_settings, self.requests):
             vm = kind_for(request).vm_of(request, cluster)
             if vm is not None and vm.id not in self._unread_vms:
@@ -70,12 +77,18 @@ class Preparation:
         def is_unread(vm: VirtualMachine) -> bool:
             return live.follower.read_vm_ms(cluster.nodes[vm.owner].name, vm.guid.lower()) < self.asked_ms
 
+        self._is_cluster_unread &= live.follower.read_fully_ms < self.asked_ms
+        if self._is_cluster_unread:
+            return f"hvgui is reading the storage and the VMs of {cluster.name} again."
         unread = list(filter(is_unread, _list_vms(self._unread_vms, cluster)))
         self._unread_vms = {vm.id for vm in unread}
         return f"hvgui is reading the settings of {_names(unread)} again." if unread else ""
 
     def list_remarks(self, proposal: StepProposal, cluster: Cluster) -> Iterator[Remark]:
         """Yield what the requests didn't know of, and what the new reading lacks."""
+        if self._is_cluster_unread:
+            text = f"{cluster.name} wasn't read again. A repair, a backup or an update may have begun since."
+            yield Remark(Rating.WARNING, text, "not-read-again", THE_CLUSTER)
         added = (part.request for part in proposal.every_step if part.request not in self.requests)
         if started := {request.vm for request in added if isinstance(request, StartVm)}:
             verb = "first starts" if restarted_vms([part.request for part in proposal.every_step]) else "also starts"
@@ -133,6 +146,18 @@ def describe_states_afterward(proposal: StepProposal, selection: SelectedVms, cl
                 "not-started",
                 cluster.vms[vm_id].name,
             )
+
+
+def may_change_with_reading(requests: Sequence[Request], cluster: Cluster) -> bool:
+    """Return whether the reading that a preparation waits for may take away an objection to these requests."""
+    if any(node.unanswered_since_ns is not None for node in cluster.up_nodes):
+        return False  # That reading may never come.
+    vms = (request.vm_in(cluster) for request in requests if _needs_settings(request))
+    return _needs_cluster(requests) or any(vm is not None and vm.protection.is_backing_up for vm in vms)
+
+
+def _needs_cluster(requests: Sequence[Request]) -> bool:
+    return len(requests) == 1 and isinstance(requests[0], DrainNode)
 
 
 def _needs_settings(request: Request) -> bool:

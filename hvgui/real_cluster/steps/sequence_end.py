@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from functools import partial
 
-from hvgui.exchange.recording.step_records import RealStepState, SequencePlace
+from hvgui.exchange.recording.step_records import RealStepState, SequencePlace, SkippedTurn
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.steps.absent_vms import Prospect
 from hvgui.real_cluster.steps.boot_watch import GuestTime
@@ -12,14 +13,23 @@ from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.step_list import ExecutedStep, last_steps_of_sequences
 
 RESTARTED = "hvgui was closed or disconnected meanwhile."
-_STOPPED_AFTER_VM = "Stop after this VM was selected."
+STOPPED_AFTER_VM = "Stop after this VM was selected."
+CANCELED_ALL = "The steps that were waiting were canceled."
 _STOPPED_BY_LATER_STEP = "A later step has stopped the VM before it was up."
 
 
-def end_when_up(journal: StepJournal, last: ExecutedStep, update: Update, why_cut_short: str = "") -> str:
+def end_when_up(
+    journal: StepJournal,
+    last: ExecutedStep,
+    update: Update,
+    why_cut_short: str = "",
+    skipped: tuple[SkippedTurn, ...] = (),
+    *,
+    is_wanted: bool = False,
+) -> str:
     """End a sequence once the last VM that it has started is up, or won't be. Until then, return what it waits for.
 
-    `why_cut_short` says why its further steps aren't sent, unless the user has asked for that.
+    `why_cut_short` says why its further steps aren't sent, and `is_wanted` whether the user has asked for that.
     """
     step_id = last.sent.id
     reading = update.reading
@@ -28,17 +38,17 @@ def end_when_up(journal: StepJournal, last: ExecutedStep, update: Update, why_cu
     presence = journal.presence(update, guest_time)
     vm_id = place.started_vm
     absent = presence.as_read(vm_id) if vm_id else None
-    if absent is None and last.expects_next:
-        journal.break_sequence(step_id, why_cut_short or _STOPPED_AFTER_VM, reading, is_wanted=not why_cut_short)
+    end = partial(journal.break_sequence, step_id, reading=reading, skipped=skipped)
+    if absent is None and (why_cut_short or skipped):
+        end(why_cut_short, is_wanted=is_wanted)
     elif absent is None:
         journal.finish_sequence(step_id)
     elif (newest := presence.last_steps.get(vm_id)) is not None and newest.sent.interrupts_vm:
-        journal.break_sequence(step_id, _STOPPED_BY_LATER_STEP, reading, is_wanted=True)
+        end(_STOPPED_BY_LATER_STEP, is_wanted=True)
     elif absent.prospect is Prospect.STAYS_DOWN:
-        journal.break_sequence(step_id, f"{absent.name} was {absent.condition} again before it was up.", reading)
+        end(f"{absent.name} was {absent.condition} again before it was up.")
     elif reading.time_ms - last.sent.time_ms > guest_time.limit_ms:
-        reason = f"{absent.name} wasn't up within {guest_time.limit_text}. It was {absent.condition}."
-        journal.break_sequence(step_id, reason, reading)
+        end(f"{absent.name} wasn't up within {guest_time.limit_text}. It was {absent.condition}.")
     else:
         return absent.wait_sentence
     return ""
@@ -55,4 +65,4 @@ def end_earlier_sequences(journal: StepJournal, running_ids: Collection[str], up
         elif last.expects_next:
             journal.break_sequence(last.sent.id, RESTARTED, update.reading)
         elif last.awaits_boot:
-            end_when_up(journal, last, update)
+            end_when_up(journal, last, update, skipped=last.skipped)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, RealStepKind, ScriptEnd, SentStep, StepCause
-from hvgui.real_cluster.steps.evidence import StepEvidence
+from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptResult
-from hvgui.real_cluster.steps.stopwatch import StepStopwatch
+from hvgui.real_cluster.steps.stopwatch import WRITING_STEPS, StepStopwatch
 
 ANSWER_AGE_MS = 15_000
 """The age that the answers in a light reading can have. A step only counts as without effect after this long."""
@@ -24,6 +24,10 @@ TOO_LATE_MS = 3_600_000
 MAX_UNREAD_MS = 600_000
 """If a node answers for so long without the settings that would show a step's result, hvgui stops waiting for them."""
 READ_AGAIN_MS = 60_000
+STALL_MS = 3_600_000
+"""Work that shows no progress for so long has stalled."""
+_STALL_SHARE = 0.25
+"""Hyper-V reports whole percents, so long work may show none for this share of its forecast."""
 
 
 @dataclass(eq=False)
@@ -49,6 +53,36 @@ class OpenStep:
     """Since when the step's script has been over and the node has answered, but without the settings that matter."""
     stopwatch: StepStopwatch | None = None
     """None: an earlier run of hvgui has sent it, so nobody has seen what else ran meanwhile."""
+    has_stalled: bool = False
+    _jobs: frozenset[object] = frozenset()
+    """How far its jobs were at the last reading that had any."""
+    _progressed_ms: int | None = None
+    """When a reading first showed them that far. None: nothing measures its progress."""
+
+    def note_work(self, seen: GoalInReading) -> None:
+        """Note whether the step's jobs have got any further."""
+        if not seen.is_answered:
+            return
+        goal = seen.goal
+        read_ms = seen.reading.time_ms
+        if goal.is_of_node:
+            own = [job for job in seen.running_jobs if seen.is_own_node(job.node) or seen.is_own_node(job.target)]
+        else:
+            own = [job for job in seen.running_jobs if job.vm == goal.vm and job.done_share]
+        jobs: frozenset[object] = frozenset((job.key, job.done_share) for job in own)
+        if not jobs and not goal.is_of_node:
+            self._progressed_ms = None  # A guest may need hours to shut down, and shows nothing of that.
+        elif jobs != self._jobs or self._progressed_ms is None:
+            self._progressed_ms = read_ms
+        self._jobs = jobs
+
+    def _is_stalled(self, read_ms: int) -> bool:
+        patience_ms = max(STALL_MS, 1_000 * _STALL_SHARE * self.sent.forecast_seconds)
+        return self._progressed_ms is not None and read_ms - self._progressed_ms > patience_ms
+
+    def _stop_waiting(self) -> StepCause:
+        self.has_stalled = True
+        return StepCause.STOPPED_WAITING
 
     @property
     def shows_in_settings(self) -> bool:
@@ -59,7 +93,8 @@ class OpenStep:
         """Return the time from which a reading that lacks the step's result means that the step has failed."""
         if end is ScriptEnd.LOST:
             # A script that can't be found may still send its command, and not all work shows as a job.
-            latest_ms = self.sent.time_ms + SEND_WITHIN_MS + round(3_000 * self.sent.forecast_seconds)
+            slowest_seconds = max((3 * self.sent.forecast_seconds, *(self.sent.range_seconds or ())))
+            latest_ms = self.sent.time_ms + SEND_WITHIN_MS + round(1_000 * slowest_seconds)
             return max(latest_ms, self.quiet_from_ms) + _QUIET_MS
         is_expected = end is ScriptEnd.FINISHED and not self.is_canceled and not self.job_error
         return self.quiet_from_ms + (SLOW_ANSWER_AGE_MS if is_expected else ANSWER_AGE_MS)
@@ -77,6 +112,13 @@ class OpenStep:
                 return StepCause.NO_ANSWER
             return None
         self._note_answer(read_ms)
+        if evidence is StepEvidence.IN_PROGRESS and self._is_stalled(read_ms):
+            return self._stop_waiting()
+        if evidence is StepEvidence.IN_PROGRESS and self.sent.goal.kind is RealStepKind.MOVE_STORAGE:
+            self.watched_again_ms = None  # However long nobody has watched, the readings will see its end.
+        return self._cause_after_answer(evidence, read_ms, settings_read_ms)
+
+    def _cause_after_answer(self, evidence: StepEvidence, read_ms: int, settings_read_ms: int) -> StepCause | None:
         if self.result is None:
             return self._cause_while_script_runs(evidence, read_ms)
         if self.watched_again_ms is not None or read_ms - self.deadline_ms(self.result.end) > TOO_LATE_MS:
@@ -144,7 +186,15 @@ class OpenStep:
             return StepCause.VM_FAILED
         if self.is_canceled:
             return StepCause.CANCELED
+        if end is ScriptEnd.LOST and evidence is StepEvidence.NOT_REACHED and self._may_write_unseen:
+            return self._stop_waiting()
         return _FAILURES.get(end, StepCause.NO_EFFECT)
+
+    @property
+    def _may_write_unseen(self) -> bool:
+        """Whether the step writes disks at a guessed speed, without a job that every poll lists."""
+        kind = self.sent.goal.kind
+        return kind in WRITING_STEPS and kind is not RealStepKind.MOVE_STORAGE and self.sent.range_seconds is not None
 
     def _is_done(self, evidence: StepEvidence, end: ScriptEnd) -> bool:
         if end is ScriptEnd.FINISHED:

@@ -41,8 +41,12 @@ def without_trouble_elsewhere(proposal: StepProposal, cluster: Cluster, confirme
         return proposal
     request = proposal.request
     problems = [problem for problem in forecast.problems if not _is_problem_elsewhere(problem, request, vm, cluster)]
+    # The files of a VM may be on other volumes after the step.
+    both = (vm, proposal.rehearsed_vm or vm)
     troubles = [
-        trouble for trouble in forecast.consequences.troubles if not _is_statement_elsewhere(trouble, vm, cluster)
+        trouble
+        for trouble in forecast.consequences.troubles
+        if not all(_is_statement_elsewhere(trouble, each, cluster) for each in both)
     ]
     if _has_taken_over_vms(vm.owner, confirmed_cluster, cluster):
         troubles = [trouble for trouble in troubles if not _is_only_crowding(trouble)]
