@@ -10,7 +10,7 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.model.labels.real_steps import step_state
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.real_cluster.steps.failures import is_role_refreshed
 from hvgui.real_cluster.steps.selected_vms import why_not_start
 from hvgui.real_cluster.steps.step_list import ExecutedStep
@@ -73,7 +73,9 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
     state, rating = step_state(step)
     rating = worst_rating(rating, Rating.WARNING)
     headline = f"{state}: {step.sent.title}."
-    if step.state is RealStepState.DONE:
+    if step.has_only_skipped:
+        headline = counted(len(step.skipped), "A VM was skipped.", "{count} VMs were skipped.")
+    elif step.state is RealStepState.DONE:
         headline = tr("The steps ended early." if step.missed_goals else "A VM didn't come up after the steps.")
     why_failed = "\n".join(step.failure_paragraphs)
     if not bridge.is_in_past and (unfinished := find_unfinished_vm(step, bridge.cluster)) is not None:

@@ -151,6 +151,8 @@ class Bridge(QObject):
     """Emits whether anybody sees the window."""
     sequences: tuple[SequenceStatus, ...] = ()
     """The sequences of real steps that are running."""
+    _last_checked: tuple[int, tuple[Request, ...], str] = (-1, (), "")
+    """The revision and the requests that `why_not_sent` was last asked about, and its answer."""
 
     def __init__(self, session: ClusterSession, parent: QObject | None = None, gate: ChangeGate | None = None) -> None:
         """`gate`: that of a cluster that is followed as it runs."""
@@ -266,7 +268,10 @@ class Bridge(QObject):
         """Return why one confirmation can't carry out these requests on the followed cluster, or an empty text."""
         from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together  # noqa: PLC0415  not for labs
 
-        why_not = why_not_together(requests, self.cluster)
+        # A dialog asks for each of its buttons, and a series has many steps to check.
+        if self._last_checked[:2] != (self.revision, requests):
+            self._last_checked = (self.revision, requests, why_not_together(requests, self.cluster))
+        why_not = self._last_checked[2]
         if why_not or self.gate is None:
             return why_not
         return self.gate.why_withheld(split_into_steps(requests, self.cluster))

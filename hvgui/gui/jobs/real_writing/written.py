@@ -27,13 +27,17 @@ def join_progress(steps: Sequence[StepProgress | None]) -> StepProgress | None:
     if len(steps) == 1 or not sent:
         return next(iter(sent), None)
     points = tuple(
-        point._replace(position=number + point.position) for number, step in enumerate(sent) for point in step.points
+        point._replace(position=number + point.position)
+        for number, step in enumerate(steps)
+        if step is not None
+        for point in step.points
     )
+    is_last = steps[-1] is not None  # An earlier one without progress was skipped.
     newest = sent[-1]
-    is_between_jobs = (newest.has_written and len(sent) < len(steps)) or (len(sent) > 1 and not newest.points)
+    is_between_jobs = (newest.has_written and not is_last) or (len(sent) > 1 and not newest.points)
     if is_between_jobs and points and not newest.has_stopped:
         return StepProgress(FileWork.MOVE, None, points)
-    return newest._replace(points=points, has_written=newest.has_written and len(sent) == len(steps))
+    return newest._replace(points=points, has_written=newest.has_written and is_last)
 
 
 class WrittenSoFar:

@@ -55,14 +55,18 @@ def step_in_progress(step: ExecutedStep, sequence: SequenceStatus | None) -> tup
         return f"{step_state(step)[0]}: {step.sent.title}", step.result
     template = "Step {number} of {count}: {title}"
     number = len(place.earlier_titles) + 1
-    count = number + len(place.later_titles)
+    skipped = step.skipped if sequence is None else sequence.skipped
+    later_titles = step.later_titles_without(skipped)
+    count = number + len(later_titles)
     awaited = "" if sequence is None else sequence.awaited
     is_vm_finished = all(goal.vm != step.sent.goal.vm for goal in place.later_goals[:1])
     ends_here = is_vm_finished and sequence is not None and sequence.stops_after_vm
-    if step.state is RealStepState.DONE and step.expects_next and not ends_here:
-        title = tr(template, number=number + 1, count=count, title=place.later_titles[0])
-        return title, awaited or tr("hvgui checks it again before it's sent.")
-    return tr(template, number=number, count=count, title=step.sent.title), awaited or step.result
+    skips = [turn.reason for turn in skipped]
+    if step.state is RealStepState.DONE and step.expects_next and later_titles and not ends_here:
+        title = tr(template, number=number + 1, count=count, title=later_titles[0])
+        return title, " ".join((awaited or tr("hvgui checks it again before it's sent."), *skips))
+    title = tr(template, number=number, count=count, title=step.sent.title)
+    return title, " ".join((awaited, *skips)) if awaited else step.result
 
 
 def describe_unsent_steps(steps: Sequence[ExecutedStep], cluster: Cluster) -> str:
