@@ -57,7 +57,7 @@ STATEMENTS = {
     "size-a-cluster": (f"up to {lab_plan.MAX_VMS:,} of {table.MAX_VMS:,}",),
     "real-clusters": (
         f"{SYSTEM_DRIVE_RESERVE_BYTES // GIB} GB more on a system drive",
-        f"covers up to {MAX_STEPS_AT_ONCE} steps",
+        f"covers up to {MAX_STEPS_AT_ONCE} live migrations",
     ),
     "simulation": (
         f"sent in an estimated {PassRule().blackout_target_seconds:g} s",

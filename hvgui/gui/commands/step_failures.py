@@ -9,8 +9,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.exchange.recording.step_records import RealStepState
-from hvgui.gui.model.labels.real_steps import step_state
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.model.labels.real_steps import skips_headline, step_state
+from hvgui.gui.style.translate import tr
 from hvgui.real_cluster.steps.failures import is_role_refreshed
 from hvgui.real_cluster.steps.selected_vms import why_not_start
 from hvgui.real_cluster.steps.step_list import ExecutedStep
@@ -74,7 +74,7 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
     rating = worst_rating(rating, Rating.WARNING)
     headline = f"{state}: {step.sent.title}."
     if step.has_only_skipped:
-        headline = counted(len(step.skipped), "A VM was skipped.", "{count} VMs were skipped.")
+        headline = skips_headline(step)
     elif step.state is RealStepState.DONE:
         headline = tr("The steps ended early." if step.missed_goals else "A VM didn't come up after the steps.")
     why_failed = "\n".join(step.failure_paragraphs)

@@ -53,7 +53,9 @@ class MoveSequence(StepSequence):
         if coming_move := self._describe_coming_move(seen):
             return coming_move
         name = self._name_of(seen.goal)
-        if kind_of(seen.goal).is_in_progress(seen):
+        # The task of a migration outlasts its job, until its blackout has been read.
+        has_task = any(vm.task is not None for vm in update.record.vms if vm.guid.lower() == seen.goal.vm)
+        if has_task or kind_of(seen.goal).is_in_progress(seen):
             return f"hvgui waits until the other work on {name} has ended."
         if seen.configured_vm is not None and seen.configured_vm.protection.is_backing_up:
             return f"hvgui waits until the backup of {name} has ended."

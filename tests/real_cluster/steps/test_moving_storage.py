@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+from functools import partial
 
 import pytest
 from msgspec.structs import replace
@@ -24,7 +25,7 @@ from hvgui.real_cluster.steps.senders import _request_in
 from hvgui.real_cluster.steps.step_process import ScriptResult, script_result
 from hvgui.requests.failover.high_availability import RefreshRole
 from hvgui.requests.migration.storage_migration import CancelStorageMigration, MoveStorage
-from hvgui.requests.migration.volume_evacuation import leaving_parts
+from hvgui.requests.migration.volume_evacuation import leaving_parts, propose_relief
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 from tests.harness.inventories.one_host import host_record, server
@@ -269,11 +270,15 @@ def test_what_could_go_wrong_is_refused():
     assert "of their own" in why_not_together((WHOLE, DeleteSnapshot(0, 1)), Cluster(TWINS))
 
 
-def test_a_fix_sends_its_moves_first_and_no_more_than_one_confirmation_takes():
+def test_a_fix_sends_its_moves_first_and_only_those_that_a_confirmation_accepts():
     cluster = Cluster(practice_record())
     moves = tuple(MoveStorage(vm.id, 0) for vm in cluster.vms.values() if vm.disks[0].volume in (1, 2))
-    assert steps_of_fix(moves, cluster) == moves[:20] != moves
+    assert steps_of_fix(moves, cluster) == moves
     assert steps_of_fix((*moves[:2], DeleteSnapshot(0, 1)), cluster) == moves[:2]
+    backed_up = cluster.vms[moves[1].vm]
+    cluster.put(replace(backed_up, protection=replace(backed_up.protection, is_backing_up=True)))
+    assert steps_of_fix(moves[:3], cluster) == (moves[0], moves[2])
+    assert "being backed up" in why_not_together(moves[:3], cluster)
 
 
 @pytest.mark.thorough
@@ -285,6 +290,19 @@ def test_a_vm_on_a_base_image_only_moves_in_parts():
     assert codes_of(replace(whole, only=(FileUse.CONFIGURATION, vm.disks[0].slot)), cluster) == []
     proposed = leaving_parts(cluster, vm, vm.disks[0].volume, empties=False)
     assert codes_of(replace(whole, only=proposed), cluster) == []
+
+
+@pytest.mark.thorough
+def test_proposal_that_empties_a_volume_only_has_moves_that_a_confirmation_accepts():
+    cluster = Cluster(practice_record())
+    by_name = {vm.name: vm for vm in cluster.vms.values()}
+    backed_up = by_name["WEB01"]
+    cluster.put(replace(backed_up, protection=replace(backed_up.protection, is_backing_up=True)))
+    propose = partial(propose_relief, cluster, by_name["TEST04"].disks[0].volume, 0, 50, empties=True)
+    in_lab = propose().moves
+    real = propose(objection=lambda move: why_not_together((move,), cluster)).moves
+    assert why_not_together(in_lab, cluster) and not why_not_together(real, cluster)
+    assert {move.vm for move in in_lab} - {move.vm for move in real} == {backed_up.id}
 
 
 @pytest.mark.thorough

@@ -1,6 +1,7 @@
 """How a step ends, from what its script has said and what the readings show."""
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
@@ -109,3 +110,17 @@ def test_a_script_that_runs_for_hours_is_judged_by_the_reading_after_its_end():
 def test_a_stopped_drain_ends_although_its_script_keeps_waiting():
     step = step_of(Kind.DRAIN, None, is_canceled=True)
     assert [step.cause_after(Shown.NOT_REACHED, SENT_MS + ms, 0) for ms in (135_000, 135_001)] == [None, Cause.CANCELED]
+
+
+def test_lost_script_that_writes_at_a_guessed_speed_ends_as_unknown():
+    step = step_of(Kind.IMPORT, LOST)
+    step.sent = replace(step.sent, range_seconds=(10.0, 400.0))
+    # Two minutes to send, the slow end of the range, and a quiet minute.
+    causes = [step.cause_after(Shown.NOT_REACHED, SENT_MS + ms, SENT_MS + ms) for ms in (579_999, 580_000)]
+    assert (causes, step.has_stalled) == ([None, Cause.STOPPED_WAITING], True)
+
+
+def test_move_that_still_runs_hours_later_is_watched_to_its_end():
+    step, late_ms = step_of(Kind.MOVE_STORAGE, LOST), SENT_MS + 7_200_000
+    assert step.cause_after(Shown.IN_PROGRESS, late_ms, 0) is None
+    assert step.cause_after(Shown.REACHED, late_ms + 5_000, late_ms + 5_000) is Cause.CONFIRMED

@@ -10,6 +10,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.gui.commands.step_failures import list_step_failures
 from hvgui.gui.features.health.page import HealthPage
+from hvgui.gui.features.storage.move_storage.job import moved_bytes
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.lanes.stretches import LaneStage
 from hvgui.gui.jobs.phase import JobPhase
@@ -18,6 +19,7 @@ from hvgui.gui.widgets.step_list import StepState
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptResult
+from hvgui.requests.vms.lifecycle import SaveVm
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.window.user_actions import run_command, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
@@ -156,6 +158,50 @@ def test_move_vms_off_is_one_series_with_one_line(admin_of, is_canceled):
     assert dialog.job.phase is (JobPhase.CANCELED if is_canceled else JobPhase.DONE)
     assert (dialog.job.steps()[-1].explanation == "Not sent") is is_canceled
     assert "on Volume1 were freed" in dialog.answer.text
+
+
+def _begin_three_moves(admin):
+    dialog = admin.open_dialog(Ref(Kind.VOLUME, 0), "volume.move-off")
+    dialog.form["vms to move"].value = dialog.form["vms to move"].value[:3]
+    admin.qtbot.waitUntil(lambda: len(dialog.job.draft.requests) == 3)
+    admin.press_real(dialog)
+    admin.send()
+    admin.followed.read(5)
+    return dialog, [admin.followed.simulated.world.cluster.vms[part.vm] for part in dialog.job.parts]
+
+
+def test_waiting_moves_stay_pending_during_a_silence_and_cancel_all_ends_them(admin_of):
+    admin = admin_of(small_record())
+    followed = admin.followed
+    dialog, (first, *_) = _begin_three_moves(admin)
+    node = followed.cluster.nodes[first.owner].name
+    followed.simulated.silence(node)
+    followed.read(90, every=15)
+    dialog.redraw()
+    assert followed.bridge.steps[0].state is RealStepState.UNKNOWN
+    assert [step.state for step in dialog.job.steps()[1:]] == [StepState.PENDING] * 2
+    dialog.buttons.stop.click()
+    followed.simulated.answer_again(node)
+    _follow_to_end(admin, dialog)
+    followed.read(30)
+    assert (len(admin.applied), dialog.job.steps()[-1].explanation) == (1, "Not sent")
+
+
+def test_skipped_move_says_why_in_the_dialog_and_in_the_band(admin_of):
+    admin = admin_of(small_record())
+    before = admin.followed.cluster.fork()
+    dialog, (_, second, _) = _begin_three_moves(admin)
+    assert admin.followed.simulated.apply(SaveVm(second.id)).accepted
+    headlines = _follow_to_end(admin, dialog)
+    admin.followed.read(10)
+    dialog.redraw()
+    assert [step.state for step in dialog.job.steps()] == [StepState.DONE, StepState.CANCELED, StepState.DONE]
+    assert any(headline.endswith("3 of 3") for headline in headlines)
+    assert f"{second.name} was skipped" in dialog.answer.text
+    (failure,) = list_step_failures(admin.followed.bridge)
+    assert dialog.brief().sentence == failure.headline == "The steps are done, except for one VM."
+    moved = moved_bytes(before, [move for move in dialog.job.moves if move.vm != second.id])
+    assert dialog.job.written.written_bytes[-1] == pytest.approx(moved.copied_bytes, rel=0.01)
 
 
 def test_vms_that_the_volume_has_paused_stay_and_are_resumed_afterward(admin_of):

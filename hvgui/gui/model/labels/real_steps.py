@@ -9,7 +9,7 @@ from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.real_cluster.steps.sequence import SequenceStatus
 from hvgui.real_cluster.steps.step_list import ExecutedStep
 
@@ -46,6 +46,13 @@ def step_brief(step: ExecutedStep) -> Brief:
     first, *others = step.failure_paragraphs
     remarks = tuple(Remark.note(paragraph) for paragraph in (*others, step.vm_left) if paragraph)
     return Brief(f"{state}: {step.sent.title}.", rating, remarks, outcome=first)
+
+
+def skips_headline(last: ExecutedStep) -> str:
+    """Return the headline of a sequence in which all is done that it hasn't skipped."""
+    return counted(
+        len(last.skipped), "The steps are done, except for one VM.", "The steps are done, except for {count} VMs."
+    )
 
 
 def step_in_progress(step: ExecutedStep, sequence: SequenceStatus | None) -> tuple[str, str]:

@@ -12,7 +12,7 @@ import pytest
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
-from hvgui.cluster.records.gaps import BadState
+from hvgui.cluster.records.gaps import BadState, UpdateRun
 from hvgui.cluster.records.nodes import InstallationOption, NumaNode
 from hvgui.cluster.records.protection import ReplicationState
 from hvgui.cluster.records.snapshots import CheckpointPurpose
@@ -409,6 +409,20 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
     assert [rule.is_soft for rule in record.affinity.rules] == [False, True]
     assert vms_with(Cluster(record), BadState.ROLE_LOCKED) == {web.id}
     assert web.reported.silent_services == (IntegrationService.BACKUP,)
+
+
+@pytest.mark.thorough
+@needs_powershell
+@pytest.mark.parametrize(
+    ("answer", "state"),
+    [("'RunFailed'", UpdateRun.FAILED), ("@{ RunId = 1 }", UpdateRun.RUNNING), ("throw 'No answer.'", None)],
+)
+def test_followed_cluster_is_asked_for_its_update_run(tmp_path: Path, answer: str, state: UpdateRun | None) -> None:
+    path = tmp_path / "updated.json"
+    mock = f"function global:ClusterAwareUpdating\\Get-CauRun {{ {answer} }}"
+    options = f"-Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory -InParts"
+    assert run(f". '{MOCKS}'; {mock}; & '{COLLECTOR}' {options}").stderr == ""
+    assert read_inventory(path).record.gaps.update_run is state
 
 
 @pytest.mark.thorough
