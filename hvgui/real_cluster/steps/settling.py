@@ -93,7 +93,8 @@ class OpenStep:
         """Return the time from which a reading that lacks the step's result means that the step has failed."""
         if end is ScriptEnd.LOST:
             # A script that can't be found may still send its command, and not all work shows as a job.
-            slowest_seconds = max((3 * self.sent.forecast_seconds, *(self.sent.range_seconds or ())))
+            _, slow_seconds = self.sent.range_seconds or (0.0, 0.0)
+            slowest_seconds = max(3 * self.sent.forecast_seconds, slow_seconds)
             latest_ms = self.sent.time_ms + SEND_WITHIN_MS + round(1_000 * slowest_seconds)
             return max(latest_ms, self.quiet_from_ms) + _QUIET_MS
         is_expected = end is ScriptEnd.FINISHED and not self.is_canceled and not self.job_error
