@@ -177,7 +177,8 @@ def test_cancellation_that_comes_too_late_still_ends_the_series(series):
     series.before_script = lambda _: ScriptResult(ScriptEnd.FINISHED)
     series.carried.send(proposal)
     series.poll(20)
-    assert (series.touched_vms, series.gate.sequences) == ([FIRST], ())
+    assert [step.end.cause for step in series.gate.steps] == [StepCause.CONFIRMED, StepCause.LOST_RACE]
+    assert series.gate.sequences == ()
 
 
 def test_series_has_no_limit_on_its_steps(series):
