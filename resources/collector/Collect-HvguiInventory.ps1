@@ -1021,10 +1021,10 @@ function Test-Pattern {
     $Path -match '[\[\]]'
 }
 
-# On a share it does so, unless they are escaped.
+# Only on a share does a backtick mean anything to it.
 function Get-DiskPattern {
     param([string[]] $Path)
-    $Path -replace '(?<=^\\\\.*)[\[\]`]', '`$0'
+    $Path -replace '(?<=^\\\\.*)`', '``' -replace '\[', '[[]'
 }
 
 function Get-Image {

@@ -26,7 +26,7 @@ function Start-Migration($Role, [string] $Node, [switch] $Wait) {
     Move-ClusterVirtualMachineRole -InputObject $Role -Node $Node
 }
 
-function Get-Migration {
+function Get-Migration([string[]] $On, [switch] $ToDrain) {
     # Only the states of the roles tell.
 }
 

@@ -43,36 +43,6 @@ function Assert-NoDiskFile($VM, [string] $Path) {
     if (Test-DiskFile $VM $Path) { throw "The file $Path already exists. Give the new disk another name." }
 }
 
-function Assert-UsableFile($VM, [string] $Path, [string] $As, [string[]] $On = (Get-RunningNodes)) {
-    # A file can be the parent of many disks, or the shared disk of many VMs. Any other second use damages it.
-    if (-not (Test-DiskFile $VM $Path)) { throw "The file $Path wasn't found. Select another disk." }
-    foreach ($user in @(Get-NodeVM $On)) {
-        foreach ($use in @(Get-FileUse $user $Path)) {
-            if ($As -eq 'disk' -or $use -ne $As) { throw "$($user.Name) uses $Path as a $use. Use a copy of it." }
-        }
-    }
-}
-
-function Get-FileUse($VM, [string] $Path) {
-    $drives = @($VM | Get-VMHardDiskDrive) + @(Get-VMSnapshot -VM $VM | ForEach-Object { $_.HardDrives })
-    foreach ($drive in @($drives | Where-Object { $_ })) {
-        # Get-VHD may be unable to open a shared disk, which has no parent anyway.
-        if ($drive.SupportPersistentReservations) {
-            if (Test-SameFile $drive.Path $Path) { 'shared disk' }
-            continue
-        }
-        $files = @($drive.Path)
-        try { $files = @(Get-Chain $VM $drive) }
-        catch { if (-not (Test-Ignored $VM.Name)) { throw "$($_.Exception.Message) Repair that, or add -Ignore '$($VM.Name)'." } }
-        # A merge writes to the first file below those of the checkpoints.
-        $use = 'disk'
-        foreach ($file in $files) {
-            if (Test-SameFile $file $Path) { $use }
-            if ($file -notlike '*.avhd*') { $use = 'parent disk' }
-        }
-    }
-}
-
 function Test-AmongDrives($Drives, [string] $Path) {
     # A backup may have begun since. The file of its checkpoint for data.vhdx is data_<ID>.avhdx.
     @($Drives | ForEach-Object { $_.Path -replace '_[^_\\]+\.a(vhdx?)$', '.$1' }) -contains $Path

@@ -21,7 +21,7 @@ function Assert-NoNodeAddress([string[]] $On, [string] $SwitchName, [string[]] $
         else { $adapters = @(Get-VMNetworkAdapter -ManagementOS -ComputerName $node | Where-Object { $_.SwitchName -eq $SwitchName }) }
         foreach ($adapter in $adapters) {
             foreach ($address in @(Get-NodeAddress $node $adapter)) {
-                throw "This step can cut $node off the network: its adapter $($adapter.Name) has $address. Do it at the node's console, or add -Ignore '$SwitchName'."
+                throw "This step can cut $node off the network: its adapter $($adapter.Name) has $address. Do it at the node's console$(Get-OrIgnore $SwitchName)."
             }
         }
     }

@@ -9,6 +9,7 @@ $wasOnline = @{}       # the IDs of roles that have to stay online
 $joining = @{}         # servers that a step adds to the cluster
 $ownMaintenance = @{}  # nodes whose drives this script put into maintenance mode
 $oldSettings = @{}     # settings as they were before the night
+$acceptedObstacles = @()  # those that a confirmation has accepted
 $stops = @{}           # by the number of a step, what names the VMs that it stops
 $script:homes = @{}    # the IDs of the roles that each drained node had
 $script:noted = @{}    # values that the present step compares afterward
@@ -289,6 +290,13 @@ function Test-Ignored([string] $Name) {
     $Name -and ($Ignore -contains $Name -or ("$Ignore" -split ',') -contains $Name)
 }
 
+function Test-Accepted([string] $Obstacle, [string] $Name) {
+    # A confirmation accepts one obstacle of one object. -Ignore accepts all of that object.
+    $acceptedObstacles -contains $Obstacle -or (Test-Ignored $Name)
+}
+
+function Get-OrIgnore([string] $Name) { ", or add -Ignore '$Name'" }
+
 function Test-AcceptedVolume([string] $Name, [string[]] $Except) {
     # The virtual disk Volume1 of a pool is 'Cluster Virtual Disk (Volume1)' in the cluster, in the language of Windows.
     $own = '^.*?\((.*)\)$'
@@ -394,17 +402,45 @@ function Test-Soon([scriptblock] $Condition, [string] $Meanwhile) {
     try { Wait-For { if (-not (& $Condition)) { throw $Meanwhile } } 2; $true } catch { $false }
 }
 
-function Get-Move {
-    Get-Role | Where-Object { "$($_.State)" -eq 'Pending' -and -not (Test-Ignored $_.Name) } | ForEach-Object { "$($_.Name) is Pending." }
-    Get-Migration
+function Wait-Work([scriptblock] $Outstanding, [int] $Minutes) {
+    # $Outstanding gives a sentence with the progress of each thing that is under way. The minutes count from the last news.
+    $seen = @{}
+    while ($true) {
+        try { $state = @(& $Outstanding) -join ' ' } catch { $state = $_.Exception.Message }
+        if (-not $state) { return }
+        if ($isPreview) { throw (New-Object TimeoutException $state) }
+        if (-not $seen[$state]) {
+            $seen[$state], $deadline = $true, (Get-Date).AddMinutes($Minutes)
+            Write-Entry "Waiting: $state"
+        }
+        elseif ((Get-Date) -ge $deadline) {
+            $script:isStalled = $true
+            throw (New-Object TimeoutException "$state That hasn't changed for $Minutes minutes. Nothing was canceled.")
+        }
+        Start-Sleep -Seconds 5
+    }
 }
 
-function Wait-Moves([switch] $JustAsked) {
+function Confirm-Progress {
+    # A long search calls this for each answer. Only a step that hvgui sends itself has a time to keep.
+}
+
+function Get-Move([string[]] $On, [string[]] $Among, [switch] $ToDrain) {
+    # With -On, only the roles and the jobs of these nodes count, and the roles $Among some names.
+    $pending = @(Get-Role | Where-Object { "$($_.State)" -eq 'Pending' -and -not (Test-Ignored $_.Name) })
+    $own = @($pending | Where-Object { -not $On -or $On -contains (Get-NameOf $_.OwnerNode) -or $Among -contains $_.Name })
+    $own | ForEach-Object { "$($_.Name) is Pending." }
+    # The node that a VM leaves knows how far it is.
+    $nodes = @(if ($On) { $On; $own | ForEach-Object { Get-NameOf $_.OwnerNode } })
+    Get-Migration $nodes -ToDrain:$ToDrain
+}
+
+function Wait-Moves([string[]] $On, [string[]] $Among, [switch] $ToDrain, [switch] $JustAsked) {
     # Nothing shows before the first move of a queue or between two, so it then takes three quiet looks in a row.
     $looksLeft = if ($JustAsked) { 3 } else { 1 }
     while ($true) {
-        if (Get-Move) {
-            Wait-For { foreach ($move in @(Get-Move)) { throw $move } } ([math]::Max(60, $Minutes))
+        if (Get-Move $On $Among -ToDrain:$ToDrain) {
+            Wait-Work { Get-Move $On $Among -ToDrain:$ToDrain } ([math]::Max(60, $Minutes))
             $looksLeft = 3
         }
         $looksLeft -= 1
@@ -439,17 +475,22 @@ function Move-Home([string[]] $Node, [string[]] $Except, [switch] $AfterFailback
     # A failback leaves behind what it couldn't move, and what an interrupted drain had moved.
     foreach ($name in $Node) {
         $isKnown = $script:homes.ContainsKey($name)
-        if ($AfterFailback) { Wait-Moves -JustAsked:(-not $isKnown -or [bool] (Get-RoleAway $name $Except)) }
-        elseif (-not $isKnown) { throw "It isn't known which VMs $name had, because $progressFile is missing. Move them back by hand." }
-        else { Wait-Moves }
+        if ($isKnown) { Wait-MovesHome $name $Except -JustAsked:$AfterFailback }
+        elseif ($AfterFailback) { Wait-Moves -JustAsked }
+        else { throw "It isn't known which VMs $name had, because $progressFile is missing. Move them back by hand." }
         foreach ($role in @(Get-RoleAway $name $Except | Where-Object { "$($_.State)" -eq 'Online' })) {
             try { Start-Migration $role $name } catch { Write-Entry "$($role.Name) didn't move: $($_.Exception.Message)" }
         }
     }
     foreach ($name in $Node) {
-        Wait-Moves -JustAsked:([bool] (Get-RoleAway $name $Except))
+        Wait-MovesHome $name $Except -JustAsked
         foreach ($role in @(Get-RoleAway $name $Except)) { Move-Straggler $role $name }
     }
+}
+
+function Wait-MovesHome([string] $Node, [string[]] $Except, [switch] $JustAsked) {
+    $away = @(Get-RoleAway $Node $Except | ForEach-Object { $_.Name })
+    Wait-Moves -On $Node -Among $away -JustAsked:($JustAsked -and $away.Count -gt 0)
 }
 
 function Move-Straggler($Role, [string] $Node) {
@@ -467,7 +508,7 @@ function Move-Straggler($Role, [string] $Node) {
 function Assert-Home([string[]] $Node, [string[]] $Except, [switch] $AfterFailback) {
     foreach ($name in $Node) {
         if (-not $AfterFailback -and -not $script:homes.ContainsKey($name)) { throw "It isn't known which VMs $name had." }
-        foreach ($role in @(Get-RoleAway $name $Except)) { throw "$($role.Name) isn't back on $name. Move it, or add -Ignore '$($role.Name)'." }
+        foreach ($role in @(Get-RoleAway $name $Except)) { throw "$($role.Name) isn't back on $name. Move it$(Get-OrIgnore $role.Name)." }
     }
 }
 
@@ -581,7 +622,7 @@ function Assert-Drained([string] $Node, [string[]] $Except) {
     # Roles that the lab doesn't have, such as a file server. 2008 R2 has no types of roles, and drains only VMs.
     foreach ($role in @(Get-Role | Where-Object { "$($_.GroupType)" -and "$($_.State)" -eq 'Online' })) {
         if ((Get-NameOf $role.OwnerNode) -ne $Node -or $Except -contains $role.Name -or (Test-Ignored $role.Name)) { continue }
-        throw "$($role.Name) is still on $Node. Move it, or add -Ignore '$($role.Name)'."
+        throw "$($role.Name) is still on $Node. Move it$(Get-OrIgnore $role.Name)."
     }
 }
 
@@ -590,7 +631,7 @@ function Assert-StillOnline([string[]] $Except) {
         if (-not "$($role.State)" -or -not "$($role.Id)") { throw "Can't determine the state of $($role.Name)." }
         if ("$($role.State)" -eq 'Online' -or -not $wasOnline["$($role.Id)"]) { continue }
         if ($Except -contains $role.Name -or (Test-Ignored $role.Name)) { continue }
-        throw "$($role.Name) should be online but is $($role.State). Start it, or add -Ignore '$($role.Name)'."
+        throw "$($role.Name) should be online but is $($role.State). Start it$(Get-OrIgnore $role.Name)."
     }
 }
 

@@ -20,43 +20,33 @@ function Assert-Export([string] $Node, [string] $Folder, [string] $Name, [string
     }
 }
 
-function Get-UsedPath([string] $Node, [bool] $InPlace) {
-    # The folder and the disk files of each VM on a node. Hyper-V's cmdlets ask for each VM apart, which takes minutes
-    # on a large cluster, while WMI lists them all at once. An InstanceID begins with Microsoft: and the ID of the VM.
-    $namespace = 'root\virtualization\v2'
-    $names = @{}
-    $used = @(foreach ($settings in @(Get-CimInstance -ComputerName $Node -Namespace $namespace -ClassName Msvm_VirtualSystemSettingData)) {
-        if ($settings.VirtualSystemType -ne 'Microsoft:Hyper-V:System:Realized') { continue }
-        $names["$($settings.InstanceID)"] = $settings.ElementName
-        @{ Name = $settings.ElementName; Path = $settings.ConfigurationDataRoot }
-    })
-    $disks = @(foreach ($disk in @(Get-CimInstance -ComputerName $Node -Namespace $namespace -ClassName Msvm_StorageAllocationSettingData)) {
-        $owner = "$($disk.InstanceID)" -replace '\\.*'
-        if (-not $names.ContainsKey($owner) -or $disk.ResourceSubType -notlike '*Hard Disk') { continue }
-        foreach ($path in @($disk.HostResource)) { @{ Name = $names[$owner]; Path = $path } }
-    })
-    if ($disks) { return $used + $disks }
-    # No answer isn't the same as no disks, so the cmdlets are asked. For a node without VMs, that takes no time.
-    foreach ($vm in @(Get-NodeVM $Node)) {
-        @{ Name = $vm.Name; Path = $vm.ConfigurationLocation }
-        # A running VM locks its disks, so a copy can neither read nor overwrite them. A registration could share them.
-        if ("$($vm.State)" -eq 'Running' -and -not $InPlace) { continue }
-        foreach ($drive in @($vm | Get-VMHardDiskDrive)) { @{ Name = $vm.Name; Path = $drive.Path } }
-    }
-}
-
 function Assert-NoVMUses([string] $Node, [string[]] $Folder, [switch] $InPlace) {
-    # A VM that is off doesn't lock its files. The same local path on another node is another folder.
-    foreach ($name in @(Get-RunningNodes)) {
-        foreach ($used in @(Get-UsedPath $name $InPlace)) {
-            if ($name -ne $Node -and $used.Path -notmatch '^(.:\\ClusterStorage|\\)\\') { continue }
-            foreach ($wanted in $Folder) {
-                if ("$($used.Path)\".StartsWith($wanted.TrimEnd('\') + '\', 'OrdinalIgnoreCase')) {
-                    throw "$($used.Name) uses $($used.Path). An export and a copy each need a folder that no VM uses."
-                }
+    # A VM that is off doesn't lock its files. A copy only reads its export, but a registration would share its disks.
+    if ($isSearchDone) { return }
+    foreach ($used in @(Get-AllDiskUses @(Get-RunningNodes) $Folder[0] $InPlace.IsPresent -WithFolders)) {
+        # The same local path on another node is another folder.
+        if ($used.VM.ComputerName -ne $Node -and -not (Test-SharedPath $used.Path)) { continue }
+        foreach ($wanted in $Folder) {
+            if ("$($used.Path)\".StartsWith($wanted.TrimEnd('\') + '\', 'OrdinalIgnoreCase')) {
+                throw "$($used.VM.Name) uses $($used.Path). An export and a copy each need a folder that no VM uses."
             }
         }
     }
+}
+
+function Assert-NodeReaches([string] $Node, [string] $Disk) {
+    # This computer copies the disks from or to a share, which takes long. Only then would the node need its own access.
+    if ($Disk -notlike '\\*') { return }
+    try { $null = Get-VHD -Path (Get-DiskPattern $Disk) -ComputerName $Node }
+    catch {
+        if ("$($_.CategoryInfo.Category)" -ne 'PermissionDenied' -and "$($_.FullyQualifiedErrorId) $_" -notmatch 'AccessDenied|80070005') { return }
+        throw "$Node can't open $(Get-VolumeOf $Disk) for this account. Allow that with constrained delegation, or use a folder on the node's own storage."
+    }
+}
+
+function Get-ExportedDisk([string] $Node, [string] $Folder) {
+    if ($Folder -notlike '\\*') { return }
+    Get-FolderFile $Node $Folder | ForEach-Object { $_.FullName } | Where-Object { $_ -match '\.vhdx?$' } | Select-Object -First 1
 }
 
 function Assert-EmptyFolder([string] $Node, [string] $Folder) {

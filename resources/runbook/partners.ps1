@@ -31,7 +31,7 @@ function Assert-PartnerUp([string] $Name, [int] $Seconds, [hashtable[]] $Partner
     if (Test-Ignored $Name) { return }
     $absences = @(Get-Absence $Partners $Seconds)
     if (-not $absences) { return }
-    $refusal = { "No partner of $Name is up. $($absences | ForEach-Object { $_.Text }) Bring one up first, or add -Ignore '$Name'." }
+    $refusal = { "No partner of $Name is up. $($absences | ForEach-Object { $_.Text }) Bring one up first$(Get-OrIgnore $Name)." }
     if (-not ($absences | Where-Object { $_.IsRunning })) { throw (& $refusal) }
     Wait-For -Minutes (15 + $Seconds / 60) -Check {
         $absences = @(Get-Absence $Partners $Seconds)

@@ -1,12 +1,13 @@
 # ----- A block that is pasted into a console. It gets those of these variables and functions that it uses.
 # The functions replace those of a runbook, which need its parameters and its files. Nothing here may outlast the block.
 
-$Ignore = @()  # the roles, VMs, volumes, drives, switches and first checks that you accept as they are
+$Ignore = @()  # the roles, VMs, nodes, volumes, drives and switches that you accept as they are
+$acceptedObstacles = @()
 $RepairMinutes = 720
 $Minutes = 60
-$WindowMinutes = 0
 $isPreview = $false
 $isRepeated = $false
+$isSearchDone = $false
 $rehearsedOn = $Cluster
 $progressFile = 'the note of its drain'
 $joining = @{}
@@ -21,16 +22,9 @@ function Write-Entry([string] $Text) { Write-Host $Text }
 
 function Add-Leftover([string] $Text) { Write-Host $Text }
 
-function Test-Ready([string] $Subject, [scriptblock] $Check, [switch] $Always, [switch] $AtStart, [switch] $Advice) {
-    foreach ($finding in @(try { & $Check } catch { $_.Exception.Message })) {
-        if ($Advice -or (Test-Ignored $Subject)) { Write-Advice $finding }
-        else { throw "Nothing was run ($Subject): $finding" }
-    }
-}
-
 function Write-Advice([string] $Text) { Write-Host "Warning: $Text" }
 
-function Skip-Subject { }
+function Get-OrIgnore([string] $Name) { ", or add '$Name' to `$Ignore" }
 
 function Save-Progress { }
 

@@ -20,6 +20,10 @@ function Wait-PoolToDrain([string[]] $Node, [string[]] $Offline) {
     # A node that a failed drain has paused is resumed first, by Undo-Drain.
     if (-not (Get-Cluster).S2DEnabled -or (Get-PausedNode $Node)) { return }
     Wait-Pool -Offline $Offline
+    Assert-Drives
+}
+
+function Assert-Drives {
     foreach ($finding in @(Test-Drives)) { throw $finding }
 }
 
@@ -45,7 +49,7 @@ function Get-UnhealthyDisk([string[]] $Offline) {
 function Get-DiskFinding($Disk) {
     $text = "The health of the virtual disk $($Disk.FriendlyName) is '$($Disk.HealthStatus)'"
     if ("$($Disk.HealthStatus)" -ne 'Unknown') { return "$text." }
-    "$text, as when it's offline. Bring it online, or add -Ignore '$($Disk.FriendlyName)'."
+    "$text, as when it's offline. Bring it online$(Get-OrIgnore $Disk.FriendlyName)."
 }
 
 function Get-PoolDrive {
@@ -70,12 +74,15 @@ function Test-Working($Drive) {
 }
 
 function Select-BadDrive {
-    $input | Where-Object { "$($_.HealthStatus)" -ne 'Healthy' -and -not ((Test-Working $_) -and (Test-Ignored $_.SerialNumber)) }
+    foreach ($drive in @($input | Where-Object { "$($_.HealthStatus)" -ne 'Healthy' })) {
+        $serial = "$($drive.SerialNumber)".Trim()
+        if (-not ((Test-Working $drive) -and (Test-Accepted "weak-drive|$serial" $serial))) { $drive }
+    }
 }
 
 function Get-DriveFinding($Drive) {
     $text = "The drive $($Drive.SerialNumber) is '$($Drive.OperationalStatus)'."
-    if (Test-Working $Drive) { "$text Replace it, or add -Ignore '$($Drive.SerialNumber)'." }
+    if (Test-Working $Drive) { "$text Replace it$(Get-OrIgnore $Drive.SerialNumber)." }
     elseif ("$($Drive.OperationalStatus)" -match 'Maintenance') { "$text Resume its node, or use Disable-StorageMaintenanceMode." }
     else { $text }
 }

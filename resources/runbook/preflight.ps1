@@ -27,6 +27,7 @@ function Add-Failure([string] $Subject, [string] $Text) {
 }
 
 function Write-Advice([string] $Text) {
+    if ($script:round -eq 'run') { return Write-Entry "Warning: $Text" }
     $script:notPassed += $Subject
     Write-Entry "Preflight warning ($Subject): $Text"
 }
@@ -97,10 +98,9 @@ function Test-Roles([hashtable[]] $Planned, [int] $Megabytes) {
     if ($used -gt 1.1 * $Megabytes) { "The VMs have $([int] $used) MB of memory, but $Megabytes MB in the lab." }
 }
 
-function Test-EachNode([string] $Way, [scriptblock] $Ask) {
-    $nodes = @(Get-RunningNodes)
-    if ($nodes.Count -eq 0) { 'The cluster lists no node that is up.' }
-    foreach ($node in $nodes) {
+function Test-EachNode([string] $Way, [scriptblock] $Ask, [string[]] $Asked = @(Get-RunningNodes)) {
+    if ($Asked.Count -eq 0) { 'The cluster lists no node that is up.' }
+    foreach ($node in $Asked) {
         try { $null = & $Ask }
         catch [Management.Automation.CommandNotFoundException] { return Write-Advice "This computer can't test $($Way): $($_.Exception.Message)" }
         catch { "$node doesn't answer over $($Way): $($_.Exception.Message)" }
@@ -111,4 +111,10 @@ function Test-Dcom {
     # Windows PowerShell restarts and shuts down other computers over DCOM.
     if ($script:needsDcom) { Test-EachNode 'DCOM' { Get-WmiObject -Class Win32_OperatingSystem -ComputerName $node } }
     else { Skip-Subject }
+}
+
+function Assert-Dcom([string[]] $Name) {
+    # Otherwise a node would be drained for a restart that can't be sent.
+    if (Test-Ignored 'DCOM') { return }
+    foreach ($finding in @(Test-EachNode 'DCOM' { Get-WmiObject -Class Win32_OperatingSystem -ComputerName $node } $Name)) { throw $finding }
 }

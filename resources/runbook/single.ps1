@@ -4,6 +4,17 @@ function Write-Entry([string] $Text, [switch] $Quiet) { Write-Host (ConvertTo-As
 
 function Save-Progress { }
 
+function Write-Advice([string] $Text) { Write-Entry "Warning: $Text" }
+
+function Get-OrIgnore { }
+
+function Test-InTime { (Get-Date).ToUniversalTime() -le $script:lastChance }
+
+function Confirm-Progress {
+    # Each answer of a long search starts the time to send anew. That never happens after a gap, such as a sleep.
+    if (Test-InTime) { $script:lastChance = (Get-Date).ToUniversalTime().AddMilliseconds($SendWithin) }
+}
+
 function Wait-ByHand { throw 'This step needs a person. Save it as a runbook instead.' }
 
 function ConvertTo-Ascii([string] $Text) {
@@ -12,8 +23,6 @@ function ConvertTo-Ascii([string] $Text) {
 }
 
 function Stop-Step([string] $Stage, [string] $Reason) {
-    # Only a runbook has the parameter that some checks advise.
-    $Reason = $Reason -replace ",? or add -Ignore '.*'\.", '.'
     Write-Host "hvgui-step $Stage$(ConvertTo-Ascii $Reason)"
     exit [int] ($Stage -ne 'finished')
 }
@@ -71,13 +80,19 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     try {
         # As in a preview, no check waits: the user has confirmed the step for the cluster as it is now.
         $isPreview = $true
+        $leftMilliseconds = [math]::Min([double] $SendWithin, $SendBy - [DateTimeOffset]::UtcNow.ToUnixTimeMilliseconds())
+        $script:began = Get-Date
+        $script:lastChance = $script:began.ToUniversalTime().AddMilliseconds($leftMilliseconds)
         Assert-Hosts $Hosts $Outside
         Add-OnlineRoles 'Online'
         $wereOnNodes = @(if ($Nodes) { Get-RoleOn $Nodes | ForEach-Object { "$($_.Id)" } })
         if ($Before) { & $Before | Out-Null }
+        # The quick checks are repeated after a long search, in which anything may have changed.
+        $isSearchDone = $true
+        if ($Before -and (Get-SecondsSince $script:began) -gt 10) { & $Before | Out-Null }
         $isPreview = $false
         # A file that is left over, or a process that wakes up late, must not change anything.
-        if ([DateTimeOffset]::UtcNow.ToUnixTimeMilliseconds() -gt $SendBy) { throw 'The time to send this step is over.' }
+        if (-not (Test-InTime)) { throw 'The time to send this step is over.' }
         $stage = 'error'
         $script:began = Get-Date
         Write-Host 'hvgui-step sending'
@@ -91,6 +106,11 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
         $sentences = @()
         foreach ($inner in Get-ExceptionChain $_) {
             if (-not "$sentences".Contains("$($inner.Message)")) { $sentences += $inner.Message }
+        }
+        # Work that has stalled may still end well, so only the readings can tell.
+        if ($script:isStalled -or ($stage -eq 'error' -and $_.Exception -is [TimeoutException])) {
+            Write-Entry ($sentences -join ' ')
+            exit 1
         }
         if ($stage -ne 'refused' -and $LeftBehind) { $sentences += @(& $LeftBehind) }
         Stop-Step $stage ($sentences -join ' ')

@@ -71,7 +71,7 @@ function Assert-Space([string] $On, [string[]] $Path, [long[]] $Bytes, [string] 
 # ----- How much a step writes. Files and memory have changed since the cluster was read, so they are measured now.
 
 function Get-DiskFile($VM, [string] $Path) {
-    $file = Get-VHD -Path (Get-DiskPattern $Path) -ComputerName $VM.ComputerName | Confirm-One
+    $file = Open-DiskFile $VM.ComputerName $Path
     if ($null -eq $file.FileSize) { throw "Can't determine the size of $Path." }
     $file
 }

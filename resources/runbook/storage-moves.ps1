@@ -8,13 +8,14 @@ function Get-StorageMove([string] $Node) {
 
 function Wait-StorageSlot($VM, [string[]] $Node = $VM.ComputerName) {
     # Beyond its limit, Hyper-V fails a move instead of queuing it.
-    Wait-For -Minutes 720 -Check {
+    Wait-Work -Minutes 720 -Outstanding {
         foreach ($name in $Node) {
             $moves = @(Get-StorageMove $name)
-            if ($moves | Where-Object { $_.VirtualSystemName -eq "$($VM.Id)" }) { throw "The files of $($VM.Name) are already being moved." }
-            if (-not $moves) { continue }
+            $own = @($moves | Where-Object { $_.VirtualSystemName -eq "$($VM.Id)" })
+            if ($own) { "The files of $($VM.Name) are already being moved$(Format-Progress $own)." }
+            if ($own -or -not $moves) { continue }
             $limit = (Get-VMHost -ComputerName $name).MaximumStorageMigrations
-            if ($moves.Count -ge $limit) { throw "$name is at its limit of $limit storage migrations. Try again when one has ended." }
+            if ($moves.Count -ge $limit) { "$name is at its limit of $limit storage migrations$(Format-Progress $moves). Try again when one has ended." }
         }
     }
 }
@@ -61,7 +62,8 @@ function Assert-RoleKnowsFiles($VM) {
     if ($root.TrimEnd('\') -ne "$($VM.ConfigurationLocation)".TrimEnd('\')) {
         throw "The role of $($VM.Name) expects its configuration in '$root', not in $($VM.ConfigurationLocation)."
     }
-    $knownIds = @(($configuration | Get-ClusterParameter -Name DependsOnSharedVolumes).Value | ForEach-Object { "$_" })
+    # An ID can have the offset of its partition behind a colon.
+    $knownIds = @(($configuration | Get-ClusterParameter -Name DependsOnSharedVolumes).Value | ForEach-Object { "$_" -replace ':.*' })
     $paths = @($VM.ConfigurationLocation) + @($VM | Get-VMHardDiskDrive | ForEach-Object { $_.Path })
     foreach ($volume in @(Get-ClusterSharedVolume | Where-Object { $knownIds -notcontains "$($_.Id)" })) {
         foreach ($folder in @($volume.SharedVolumeInfo | ForEach-Object { $_.FriendlyVolumeName })) {

@@ -14,7 +14,6 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.runbook.change_summary import change_summary
 from hvgui.exchange.runbook.library import definitions_for, for_host
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
-from hvgui.exchange.runbook.preflight import guards_before_copy
 from hvgui.exchange.runbook.script import IS_CONSTRAINED, IS_POWERSHELL_7
 from hvgui.exchange.runbook.standalone import StandaloneSteps
 from hvgui.requests.core.cmdlet_modules import qualified
@@ -51,8 +50,9 @@ def copied_steps(planned: Sequence[RunbookStep], cluster: Cluster, values: Mappi
     if all(step.is_by_hand and not step.before for step in planned):
         return steps(*(line for step in planned for line in step.run if line.startswith("#")))
     lines = list(_questions(planned, values or {}))
-    lines += guards_before_copy(planned, cluster)
-    if any("Assert-StillOnline" in line for step in planned for line in (*step.before, *step.after)):
+    if cluster.is_standalone and not any(step.hosts for step in planned):  # Assert-Hosts includes it.
+        lines.append("Assert-Host")
+    if any(step.takes_node_out or step.nodes for step in planned) and not cluster.is_standalone:
         lines.append("Add-OnlineRoles 'Online'")
     for step in planned:
         lines += _step_lines(step, is_last=step is planned[-1])
@@ -125,7 +125,7 @@ def _questions(planned: Sequence[RunbookStep], values: Mapping[str, str]) -> Ite
 
 def _step_lines(step: RunbookStep, *, is_last: bool) -> Iterator[str]:
     yield comment(f"----- {step.title}")
-    yield from _guards_of_preflight(step)
+    yield from (guard for guard in _guards_of_preflight(step) if guard not in step.before)
     yield from step.before
     # A block doesn't wait for a person if nothing but that person's work is left to check.
     ends_block = is_last and (step.is_by_hand or not step.after)
@@ -142,10 +142,7 @@ def _guards_of_preflight(step: RunbookStep) -> Iterator[str]:
         yield f"Assert-Hosts @({quoted_list(step.hosts)}) -Outside {quoted_list(step.outside)}"
     elif step.hosts:
         yield f"Assert-Hosts {quoted_list(step.hosts)}"
-    for name in step.takes_down:
-        guard = f"Assert-Elsewhere {quoted(name)}"
-        if guard not in step.before:
-            yield guard
+    yield from (f"Assert-Elsewhere {quoted(name)}" for name in step.takes_down)
 
 
 def _commands(step: RunbookStep, *, is_last: bool) -> Iterator[str]:

@@ -1,15 +1,18 @@
-"""The guards before a step creates, moves, merges or deletes the files of a VM. They call functions of files.ps1."""
+"""The guards before a step creates, moves, merges or deletes the files of a VM."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.protection import CHECKPOINT_FILES
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.storage.file_users import disk_files, real_path
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.runbook.file_obstacles import own_chain_obstacles, search_obstacles
+from hvgui.exchange.runbook.guard import Declared, Guard
 from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.guards import file_is_gone, value_is
 from hvgui.exchange.runbook.plan import ONE
@@ -30,7 +33,7 @@ from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
 
 
 @VM_NEEDS.register(RemoveDisk, ExpandDisk)
-def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: VirtualMachine) -> Iterator[Declared]:
     disk = request.disk(cluster)
     if disk is None or disk.kind is DiskKind.PHYSICAL:
         return
@@ -39,16 +42,27 @@ def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: Vi
         yield f"Assert-Files $vm {quoted(merged_file(vm, disk).path)} {drive}"
     if isinstance(request, ExpandDisk):
         yield "Assert-NoCheckpoint $vm"
-        yield f"Assert-OwnFiles $vm 'change' {drive} -AllowMissing"
+        yield own_files_guard(f"Assert-OwnFiles $vm 'change' {drive}", cluster, vm, [disk], "change")
     elif request.delete_file:
         yield "Assert-NoCheckpoint $vm"
-        yield f"Assert-OwnFiles $vm 'delete' {drive}"
+        yield own_files_guard(f"Assert-OwnFiles $vm 'delete' {drive}", cluster, vm, [disk], "delete")
+
+
+def own_files_guard(line: str, cluster: Cluster, vm: VirtualMachine, files: Sequence[VirtualDisk], verb: str) -> Guard:
+    """Return a line that follows the chains of some files of a VM, and then looks for their other users."""
+    return Guard(line, (*own_chain_obstacles(vm, files), *search_obstacles(cluster, vm, files, verb)))
+
+
+def _merged_files(vm: VirtualMachine) -> list[VirtualDisk]:
+    """Return the files that `Assert-OwnCheckpoints` is about."""
+    slots = {file.slot for file in disk_files(vm) if file.path.lower().endswith(CHECKPOINT_FILES)}
+    return [file for file in disk_files(vm) if file.slot in slots]
 
 
 @VM_NEEDS.register(DeleteVm)
-def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[Declared]:
     if not request.delete_files:
-        yield "Assert-OwnCheckpoints $vm"
+        yield from _merged_files_are_its_own(request, cluster, vm)
         return
     paths = [real_path(vm, merged_file(vm, disk)) for disk in vm.disks]
     if any(paths):
@@ -56,19 +70,20 @@ def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) 
     guard = "Assert-OwnFiles $vm 'delete'"
     if shared_paths := quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id)):
         guard += f" -Kept {shared_paths}"
-    yield guard
+    yield own_files_guard(guard, cluster, vm, list(disk_files(vm)), "delete")
 
 
 @VM_NEEDS.register(DeleteSnapshot)
-def _merged_files_are_its_own(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
-    yield "Assert-OwnCheckpoints $vm -AllowMissing"
+def _merged_files_are_its_own(_request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[Declared]:
+    yield own_files_guard("Assert-OwnCheckpoints $vm", cluster, vm, _merged_files(vm), "merge")
 
 
 @VM_NEEDS.register(ApplySnapshot, RevertVm)
-def _discarded_files_are_its_own(request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+def _discarded_files_are_its_own(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     keeps_state = isinstance(request, ApplySnapshot) and request.takes_first
     if not keeps_state:
-        yield "Assert-OwnState $vm"
+        discarded = [disk for disk in vm.disks if disk.path.lower().endswith(CHECKPOINT_FILES)]
+        yield Guard("Assert-OwnState $vm", search_obstacles(cluster, vm, discarded, "discard"))
 
 
 @VM_NEEDS.register(SetDvdDrive)

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk, VolumeState
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -18,6 +19,7 @@ from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
+from hvgui.exchange.runbook.guard import Guard, Obstacle, WayPast, backup_obstacle
 from hvgui.requests.checks.migration.host_rules import restarts_to_move
 from hvgui.requests.checks.nodes.drain_checks import bound_vms, is_saved_by_drains, not_clustered
 from hvgui.requests.core.powershell import (
@@ -37,28 +39,12 @@ from hvgui.requests.storage import pool
 _ONLINE = (VmState.RUNNING, VmState.PAUSED, VmState.PAUSED_CRITICAL, VmState.STARTING, VmState.RESTORING)
 Expected = str | int | bool | list[str]
 SUBSYSTEM = f"Get-StorageSubSystem -CimSession $Cluster {pool.OF_THE_CLUSTER}"
-NONE_SAVED = "Assert-NoneSaved"
 VM_TYPE = "Get-ClusterResourceType -Name 'Virtual Machine'"
 
 
 def node_is(cluster: Cluster, node: NodeId, state: str) -> str:
     """Check that a node is `Up`, `Paused` or `Down`."""
     return f"Assert-Node {quoted(node_name(cluster, node))} {state}"
-
-
-def can_be_drained(cluster: Cluster, node: NodeId, *more: NodeId, staying_bytes: int = 0) -> Iterator[str]:
-    """Check that the other nodes are up and have memory for the VMs of these, which a failed drain may have paused.
-
-    `staying_bytes` is the memory of the VMs that are stopped instead.
-    """
-    nodes = (node, *more)
-    names = quoted_list(node_name(cluster, member) for member in nodes)
-    others = quoted_list(member.name for member in cluster.open_nodes if member.id not in nodes)
-    yield f"Assert-Node {names} 'Up', 'Paused'"
-    if others:
-        yield f"Assert-Node {others} Up"
-        staying = f" -StayingMegabytes {_megabytes(staying_bytes)}" if staying_bytes else ""
-        yield f"Assert-Room -For {names} -On {others}{staying}"
 
 
 def moves_are_as_forecast(
@@ -72,7 +58,7 @@ def moves_are_as_forecast(
     threshold = move_type_threshold(cluster)
     vms = [vm for vm in cluster.vms.values() if vm.highly_available] if moving is None else moving
     saved = [vm for vm in vms if is_saved_by_drains(cluster, vm)]
-    guard = f"{NONE_SAVED} -UsualThreshold {threshold}"
+    guard = f"Assert-NoneSaved -UsualThreshold {threshold}"
     if moving is None and any(vm.priority < threshold for vm in saved):
         # A large cluster has too many of them to name in each step.
         guard += " -ByPriority"
@@ -122,7 +108,7 @@ def state_of(vm: VirtualMachine) -> str:
 
 def has_memory(cluster: Cluster, node: NodeId, size_bytes: int) -> str:
     """Check that a node has at least `size_bytes` of free memory."""
-    return f"Assert-Memory {quoted(node_name(cluster, node))} {_megabytes(size_bytes)}"
+    return f"Assert-Memory {quoted(node_name(cluster, node))} {megabytes_in(size_bytes)}"
 
 
 def has_memory_for(cluster: Cluster, node: NodeId, vm: VirtualMachine, *, at_start: bool = False) -> Iterator[str]:
@@ -163,8 +149,26 @@ def is_healthy(cluster: Cluster, stopped: Iterable[VmId]) -> tuple[str, ...]:
     """
     if cluster.is_standalone:
         return ()
-    names = quoted_list(role_name(cluster, vm) for vm in stopped)
-    return f"Assert-StillOnline {names}".rstrip(), has_witness(cluster), *has_storage(cluster, is_direct=True)
+    return are_still_online(cluster, stopped), has_witness(cluster), *has_storage(cluster, is_direct=True)
+
+
+def are_still_online(cluster: Cluster, stopped: Iterable[VmId]) -> str:
+    """Check that the roles that were online still are, except those of some VMs."""
+    return f"Assert-StillOnline {quoted_list(role_name(cluster, vm) for vm in stopped)}".rstrip()
+
+
+def merge_obstacles(cluster: Cluster, vm: VirtualMachine) -> tuple[Obstacle, ...]:
+    """Return the obstacle of `Wait-Merge`, if Hyper-V is merging the files of a VM."""
+    task = cluster.task_of(vm)
+    if task is None or task.kind is not TaskKind.MERGE:
+        return ()
+    text = f"Hyper-V is merging the disks of {vm.name}."
+    return (Obstacle("busy", text, "Wait until that has finished.", vm.name, way_past=WayPast.WAITING),)
+
+
+def is_not_backed_up(vm: VirtualMachine) -> Guard:
+    """Check that no backup is working on the VM in `$vm`."""
+    return Guard("Assert-NoBackup $vm", (backup_obstacle(vm.name),) if vm.protection.is_backing_up else ())
 
 
 def has_witness(cluster: Cluster) -> str:
@@ -215,7 +219,13 @@ def script_runs_elsewhere(cluster: Cluster, node: NodeId) -> str:
     return f"Assert-Elsewhere {quoted(node_name(cluster, node))}"
 
 
-def _megabytes(size_bytes: int) -> int:
+def answers_over_dcom(cluster: Cluster, nodes: Iterable[NodeId]) -> str:
+    """Check that nodes can be restarted or shut down from the script's computer."""
+    return f"Assert-Dcom {quoted_list(node_name(cluster, node) for node in nodes)}"
+
+
+def megabytes_in(size_bytes: int) -> int:
+    """Return a size in whole MB, rounded up."""
     return -(-size_bytes // MIB)
 
 

@@ -6,6 +6,8 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.values.windows_paths import is_below, is_on_share
+from hvgui.exchange.runbook.guard import Guard
 from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, NEEDS
 from hvgui.exchange.runbook.guards import left_if
 from hvgui.requests.checks.vms.import_checks import is_by_hand
@@ -46,13 +48,25 @@ def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[st
     if incoming.export.guid:
         guard += f" -Id {export_ids(cluster, incoming)}"
     yield guard
+    yield f"Assert-NodeReaches {node} (Get-ExportedDisk {node} $ExportFolder)"
 
 
 @NEEDS.register(ImportVm, CloneVm)
-def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[str]:
-    incoming = scripted_import(request, cluster)
-    if incoming is None:
-        return
+def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[Guard]:
+    if (incoming := scripted_import(request, cluster)) is not None:
+        yield from (Guard(line, is_early=True) for line in _destination_guards(request, cluster, incoming))
+
+
+def _disk_on_same_share(cluster: Cluster, folder: str) -> str:
+    """Return a disk with which a node's access to the share of a folder can be tried. Empty: there is none."""
+    if not is_on_share(folder):
+        return ""
+    volumes = (volume.id for volume in cluster.volumes.values() if volume.share and is_below(folder, volume.share))
+    disks = (disk for volume in volumes for vm in cluster.vms_on_volume(volume) for disk in cluster.vms[vm].disks)
+    return next((disk.path for disk in disks if is_on_share(disk.path)), "")
+
+
+def _destination_guards(request: ImportVm | CloneVm, cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
     vm = incoming.vm
     node = quoted(node_name(cluster, vm.owner))
     yield f"Assert-NoPlannedVM {node} {quoted(vm.name)}"
@@ -68,6 +82,8 @@ def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iter
         yield f"Assert-NoVMUses {node} {', '.join(unused)}{in_place}"
     for folder in folders:
         yield f"Assert-EmptyFolder {node} {quoted(folder)}"
+    if disk := _disk_on_same_share(cluster, home_folder(cluster, vm)):
+        yield f"Assert-NodeReaches {node} {quoted(disk)}"
     switches = [switch_name(cluster, adapter) for adapter in vm.adapters]
     if any(switches):
         yield f"Assert-HasSwitch {node} {quoted_list(filter(None, switches))}"

@@ -24,7 +24,8 @@ from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.cmdlet_registry import CmdletRegistry, WrittenLines
-from hvgui.exchange.runbook.space_guards import SAVES, STARTS, space_obstacles, startup_bytes_after
+from hvgui.exchange.runbook.guard import Declared, Guard, Obstacle
+from hvgui.exchange.runbook.space_guards import SAVES, STARTS, startup_bytes_after
 from hvgui.exchange.runbook.vm_guards import state_is, vm_into_variable
 from hvgui.requests.core.powershell import get_drive, is_2012, quoted, quoted_list, where_name_is
 from hvgui.requests.core.problems import lun_name
@@ -34,15 +35,16 @@ from hvgui.requests.storage.pool import AddDrives, ReplaceDrive
 from hvgui.requests.storage.shared_volumes import users_of
 from hvgui.requests.vms.import_and_clone import Generalise
 
-NO_WAY_BACK = CmdletRegistry[str]()
+NO_WAY_BACK = CmdletRegistry[Declared]()
 """The guards on a VM find it in `$vm`."""
 
 _MOVES_OFFLINE = ("Move-ClusterVirtualMachineRole Shutdown", "Move-ClusterGroup")
 _STOPS = ("Stop-VM", "Restart-VM", *SAVES, *_MOVES_OFFLINE)
+_OTHER_STATE_CHANGES = ("Suspend-VM", "Resume-VM", "Start-VM")
 _ON_FILES = ("Checkpoint-VM", "Restore-VMSnapshot", "Remove-VMSnapshot", "Resize-VHD", "Remove-VMHardDiskDrive")
 
 
-def guards_of(commands: WrittenLines) -> tuple[str, ...]:
+def guards_of(commands: WrittenLines) -> tuple[Declared, ...]:
     """Return the last guards before a step. They need the Hyper-V module."""
     cluster = commands.cluster
     vm = commands.changed_vm
@@ -54,17 +56,7 @@ def guards_of(commands: WrittenLines) -> tuple[str, ...]:
     return tuple(lines)
 
 
-def known_obstacles(commands: WrittenLines) -> Iterator[str]:
-    """Yield a warning for each guard that would already fail on the lab's cluster."""
-    if not is_2012(commands.cluster):
-        return
-    yield from space_obstacles(commands)
-    if commands.has(*_STOPS):
-        for disk in _broken_disks(commands):
-            yield f"The script stops unless all parents of {disk.name} can be opened."
-
-
-def _before_work_by_hand(commands: WrittenLines) -> Iterator[str]:
+def _before_work_by_hand(commands: WrittenLines) -> Iterator[Declared]:
     """What a person does has no cmdlet to go by."""
     if isinstance(commands.request, Generalise | FormatPartition | DeletePartition):
         yield from _vm_state(commands)
@@ -75,7 +67,7 @@ def _before_work_by_hand(commands: WrittenLines) -> Iterator[str]:
 # VMs
 
 
-@NO_WAY_BACK.register(*_STOPS, *_ON_FILES, "Suspend-VM", "Remove-VMSavedState", "Update-VMVersion")
+@NO_WAY_BACK.register(*_STOPS, *_ON_FILES, *_OTHER_STATE_CHANGES, "Remove-VMSavedState", "Update-VMVersion")
 def _vm_state(commands: WrittenLines) -> Iterator[str]:
     # A role doesn't tell a saved VM from one that is off, and not every VM has a role. A VM that is deleted may
     # be either.
@@ -125,10 +117,17 @@ def _memory_on_target(commands: WrittenLines) -> Iterator[str]:
 
 
 @NO_WAY_BACK.register(*_STOPS)
-def _whole_chains(commands: WrittenLines) -> Iterator[str]:
+def _whole_chains(commands: WrittenLines) -> Iterator[Guard]:
     # A VM isn't stopped while a disk file is broken. Get-Chain throws at the first file that it can't open.
     for disk in _broken_disks(commands):
-        yield f"$null = Get-Chain $vm ({get_drive('$vm', disk.slot)} | Confirm-One)"
+        broken = Obstacle(
+            "chain-broken",
+            f"The VM couldn't start again, because a file of {disk.name} can't be opened.",
+            "Follow Health's advice for it first.",
+            disk.name,
+            runbook_warning=f"The script stops unless all parents of {disk.name} can be opened.",
+        )
+        yield Guard(f"$null = Get-Chain $vm ({get_drive('$vm', disk.slot)} | Confirm-One)", (broken,))
 
 
 def _broken_disks(commands: WrittenLines) -> list[VirtualDisk]:

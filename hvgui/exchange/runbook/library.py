@@ -11,7 +11,7 @@ from hvgui.shipped import shipped_folder
 
 _FOR_ALL_RELEASES = ("functions.ps1", "progress.ps1", "preflight.ps1", "partners.ps1")
 _SINCE_2012 = (
-    *("since-2012.ps1", "add-disk.ps1", "files.ps1", "space.ps1", "automatic-checkpoints.ps1"),
+    *("since-2012.ps1", "add-disk.ps1", "files.ps1", "file-users.ps1", "space.ps1", "automatic-checkpoints.ps1"),
     *("pool.ps1", "importing.ps1", "addresses.ps1", "storage-moves.ps1"),
 )
 _FOR_HOSTS = "host.ps1"
@@ -29,7 +29,6 @@ _FUNCTION = re.compile(r"^function (?P<name>[\w-]+)(?:[^\n]*\}$|.*?^\}$)", re.MU
 _VARIABLE = re.compile(r"^(?P<name>\$\w+) = .*$", re.MULTILINE)
 _COMMENT_LINE = re.compile(r"^ *#.*\n", re.MULTILINE)
 _NAME = re.compile(r"\$\w+|\b[A-Z]\w+-[A-Z]\w+")
-_IGNORE_ADVICE = re.compile(r"add -Ignore ('.*?')\.")
 
 
 def library_texts(
@@ -80,8 +79,7 @@ def _pasted_definitions(*, has_modules: bool, is_standalone: bool, is_desktop: b
     texts = library_texts("pasted.ps1", has_modules=has_modules, is_standalone=is_standalone, is_desktop=is_desktop)
     for name, text in _functions_in(texts):
         # In a console, the scope of the script is that of the whole session.
-        local_text = _COMMENT_LINE.sub("", text).replace("$script:", "$")
-        definitions[name] = _IGNORE_ADVICE.sub(r"add \1 to `$Ignore.", local_text)
+        definitions[name] = _COMMENT_LINE.sub("", text).replace("$script:", "$")
     return definitions
 
 

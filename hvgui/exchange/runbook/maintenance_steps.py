@@ -157,9 +157,8 @@ class _Batch:
             with_drives=self._nodes_with_drives,
         )
         if self._takes_down:
-            drain = replace(
-                drain, before=(*self._script_is_elsewhere(), *drain.before, *self._no_unclustered_vms(nodes))
-            )
+            first = (*self._script_is_elsewhere(), *self._restart_can_be_sent())
+            drain = replace(drain, before=(*first, *drain.before, *self._no_unclustered_vms(nodes)))
         yield DRAIN, NightStep.DRAIN, drain
         if self._is_upgrade:
             yield from self._upgrade_steps()
@@ -169,6 +168,9 @@ class _Batch:
 
     def _script_is_elsewhere(self) -> tuple[str, ...]:
         return tuple(guards.script_runs_elsewhere(self._cluster, node) for node in self._nodes)
+
+    def _restart_can_be_sent(self) -> tuple[str, ...]:
+        return () if self._is_upgrade else (guards.answers_over_dcom(self._cluster, self._nodes),)
 
     def _no_unclustered_vms(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         return tuple(guard for node in nodes for guard in guards.has_no_unclustered_vms(self._cluster, node))
@@ -346,7 +348,7 @@ class _Batch:
             run += (f"Move-Home {self._move_home_arguments()} -AfterFailback",)
             after += (
                 f"Assert-Home {self._move_home_arguments()} -AfterFailback",
-                guards.is_healthy(cluster, offline_vms)[0],
+                guards.are_still_online(cluster, offline_vms),
             )
         before = (nodes_are(cluster, nodes, "'Paused', 'Up'"),)
         patience_minutes = 60 if failback else 15
@@ -367,7 +369,7 @@ class _Batch:
     def _move_back_step(self) -> RunbookStep:
         cluster = self._cluster
         arguments = self._move_home_arguments()
-        after = (f"Assert-Home {arguments}", guards.is_healthy(cluster, self._offline_vms)[0])
+        after = (f"Assert-Home {arguments}", guards.are_still_online(cluster, self._offline_vms))
         before = (nodes_are(cluster, self._nodes, "Up"),)
         title = f"Move VMs back to {self._node_title}"
         return RunbookStep(title, (f"Move-Home {arguments}",), before, after, 60, hosts=self._names)

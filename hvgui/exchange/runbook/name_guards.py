@@ -11,16 +11,16 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.runbook.guard import Guard
 from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.guards import count_is, value_is
-from hvgui.exchange.runbook.vm_guards import name_is_free
 from hvgui.requests.core.powershell import (
     is_2012,
     on_host,
     quoted,
     where_name_is,
 )
-from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover.failover_policy import SetGroupSet
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.network.adapters import AddAdapter, SetAdapter
@@ -30,15 +30,24 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.settings import RenameVm
 
 
-def new_name_is_free(request: Request, cluster: Cluster) -> tuple[str, ...]:
-    """Return the guards that no VM has the name yet that a request gives to one."""
+def new_name_is_free(request: Request, cluster: Cluster) -> Iterator[Guard]:
+    """Yield the guard that no VM has the name yet that a request gives to one. Later steps find a new VM by it."""
+    if not is_2012(cluster):
+        return
+    vm = request.vm_in(cluster)
     if isinstance(request, ImportVm):
-        return name_is_free(cluster, request.machine.name)
-    if isinstance(request, NewVm | CloneVm):
-        return name_is_free(cluster, request.name)
-    if isinstance(request, RenameVm) and request.name.casefold() != vm_name(cluster, request.vm).casefold():
-        return name_is_free(cluster, request.name)
-    return ()
+        yield _name_is_free(cluster, request.machine.name, request.machine.owner)
+    elif isinstance(request, NewVm):
+        yield _name_is_free(cluster, request.name, request.node)
+    elif isinstance(request, CloneVm) and vm is not None:
+        yield _name_is_free(cluster, request.name, vm.owner if request.to is None else request.to)
+    elif isinstance(request, RenameVm) and vm is not None and request.name.casefold() != vm.name.casefold():
+        yield _name_is_free(cluster, request.name, vm.owner)
+
+
+def _name_is_free(cluster: Cluster, name: str, node: NodeId) -> Guard:
+    count = f"(Get-VMCount {quoted(name)} -On {quoted(node_name(cluster, node))})"
+    return Guard(value_is(f"The number of VMs named {name}", count, 0), is_early=True)
 
 
 @VM_NEEDS.register(AddAdapter, SetAdapter)

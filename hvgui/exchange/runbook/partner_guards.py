@@ -25,7 +25,6 @@ from hvgui.requests.vms.restart import RESTARTS
 
 GUEST_MINUTES = 15
 """How long a script waits for a guest that it has started, beyond the time that the user has entered."""
-_PARTNER_UP = "Assert-PartnerUp"
 _SAVE_GUEST = "Save-Guest $vm"
 _MAX_ASKED_PARTNERS = 5
 """A class can have hundreds of VMs, and one that is up is enough."""
@@ -56,13 +55,15 @@ def with_partner_guards(
     has_heartbeat: Callable[[VirtualMachine], bool] = _was_heard,
 ) -> RunbookStep:
     """Return a step that checks exactly these partners. That comes last, because other guards can wait for hours."""
-    lines = [line for line in step.before if not line.startswith(_PARTNER_UP)]
+    guards = []
     for vm, partners in stand_ins:
         rows = [_describe(cluster, partner, has_heartbeat(partner)) for partner in partners[:_MAX_ASKED_PARTNERS]]
-        guard = f"{_PARTNER_UP} {quoted(vm.name)} {_boot_seconds(cluster, guest_seconds)} @({', '.join(rows)})"
-        if guard not in lines:
-            lines.append(guard)
-    return replace(step, before=tuple(lines))
+        guards.append(
+            f"Assert-PartnerUp {quoted(vm.name)} {_boot_seconds(cluster, guest_seconds)} @({', '.join(rows)})"
+        )
+    partner_guards = tuple(dict.fromkeys(guards))
+    others = (line for line in step.before if line not in step.partner_guards)
+    return replace(step, before=(*others, *partner_guards), partner_guards=partner_guards)
 
 
 def _describe(cluster: Cluster, partner: VirtualMachine, has_heartbeat: bool) -> str:

@@ -22,6 +22,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.runbook.guard import Obstacle
 from hvgui.requests.core.powershell import LITERAL_OR_COMMENT, commands_of
 
 FINAL_TITLE = "Check the final state"
@@ -225,6 +226,12 @@ class RunbookStep(msgspec.Struct, frozen=True):
     restores: tuple[VmId, ...] = ()
     """The VMs that the step starts, resumes or connects, which ends their interruptions."""
     code: StepCode | None = None
+    obstacles: tuple[Obstacle, ...] = ()
+    """Why its guards would stop it on the cluster that it was written for."""
+    partner_guards: tuple[str, ...] = ()
+    """Those of `before` that check partners. A followed cluster knows better which are up, and replaces them."""
+    undo_attempt: tuple[str, ...] = ()
+    """The commands that undo a failed attempt before `run`. Only a runbook repeats a step, so only that has them."""
 
     @property
     def instructions(self) -> tuple[str, ...]:

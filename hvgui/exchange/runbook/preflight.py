@@ -5,8 +5,7 @@ Each line calls `Test-Ready` of `resources/runbook/preflight.ps1`, which explain
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
@@ -20,7 +19,6 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.sections.nodes_and_hosts import first_build
 from hvgui.exchange.runbook import guards
-from hvgui.exchange.runbook.plan import RunbookStep, code_of
 from hvgui.requests.balancing.load_balancing import BALANCER_MODES
 from hvgui.requests.checks.nodes.drain_checks import bound_vms, not_clustered
 from hvgui.requests.checks.storage.pool_checks import unhealthy_problems
@@ -30,9 +28,6 @@ from hvgui.requests.core.request import node_name
 _HEALTH_FAULTS_FROM = 10
 """The functional level of 2019, which added `Get-HealthFault`."""
 _ANY_LATER_BUILD = 99_999
-_USES_DCOM = re.compile("Restart-Computer|Stop-Computer|Get-WmiObject")
-_MINUTES_PER_DRAIN = 60
-"""An estimate of how long a node is out of service, for steps that have no forecast."""
 _STATES = {NodeState.UP: "Up", NodeState.PAUSED: "Paused"}
 
 
@@ -58,35 +53,6 @@ def preflight_guards(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
     if is_2012(cluster) and not rests_on_stand_in(cluster, None, Input.VM_MEMORY):
         megabytes = sum(vm.assigned_bytes for vm in cluster.vms.values()) // MIB
     yield from _with_list("VMs", "-Advice", f"Test-Roles -Megabytes {megabytes}", list(_roles(cluster)))
-
-
-def guards_before_copy(planned: Sequence[RunbookStep], cluster: Cluster) -> Iterator[str]:
-    """Yield the part of the preflight that concerns copied steps: what stops a runbook from taking a node out.
-
-    The steps check the witness and the volumes themselves. Settings and VMs are only compared for a forecast's sake.
-    """
-    if cluster.is_standalone:
-        if not any(step.hosts for step in planned):  # Assert-Hosts includes it
-            yield "Assert-Host"
-        return
-    risky = [step for step in planned if step.takes_node_out]
-    if not risky:
-        return
-    if is_2012(cluster):
-        drain_count = sum(bool(step.drains) for step in risky)
-        yield f"$minutesNeeded = {_MINUTES_PER_DRAIN * max(1, drain_count)}"
-        yield _guard("Updater", "", "Test-Updater")
-    yield from _with_list("Nodes", "", "Test-Nodes", list(_nodes(cluster)))
-    if any(_USES_DCOM.search(code_of(line)) for step in planned for line in step.run):
-        yield "$needsDcom = $true"
-        yield _guard("DCOM", "", "Test-Dcom")
-    if cluster.pool.exists:
-        yield from _pool(cluster)
-    if is_2012(cluster):
-        yield _guard("WinRM", "", "Test-WinRM")
-        yield f"$toDrain = @({quoted_list(name for step in planned for name in step.drains)})"
-        yield f"$toTakeDown = @({quoted_list(name for step in planned for name in step.takes_down)})"
-        yield _drains(cluster, cluster)
 
 
 def _drains(cluster: Cluster, at_end: Cluster) -> str:

@@ -18,6 +18,7 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook import import_guards  # noqa: F401  registers its guards
+from hvgui.exchange.runbook.guard import Declared
 from hvgui.exchange.runbook.guard_tables import NEEDS, RESULTS
 from hvgui.exchange.runbook.guards import (
     SUBSYSTEM,
@@ -83,7 +84,7 @@ def _pool_disks(name: str, count: int) -> str:
     return count_is(f"virtual disks named {name}", f"Get-PoolDisk {quoted(name)}", count)
 
 
-def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
+def preconditions(request: Request, cluster: Cluster) -> Iterator[Declared]:
     """Yield guards that the real cluster matches the lab wherever a difference could make the request harmful.
 
     They also record the values that are compared afterwards.

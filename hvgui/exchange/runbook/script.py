@@ -7,6 +7,8 @@ import math
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
+from msgspec.structs import replace
+
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.runbook.library import for_host, library_text, library_texts
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepCode, StepForecast
@@ -56,9 +58,11 @@ argument. The exit codes 0 and 3010 (restart needed) are a success. For example:
 
 _IGNORE_HELP = """\
 .PARAMETER Ignore
-What you accept as it is: roles, VMs, volumes, switches, the serial numbers of drives with a warning, or a subject of
-the preflight, such as Settings. The steps still make their own checks."""
+What you accept as it is: roles, VMs, nodes, volumes, switches, the serial numbers of drives with a warning, or a
+subject of the preflight, such as Settings. The steps still make their own checks."""
 
+SEND_WITHIN_MS = 120_000
+"""A real step sends nothing if its checks take this long without an answer."""
 MARK = "\ufeff"
 """The byte order mark. Without it, Windows PowerShell reads a script in the legacy code page."""
 
@@ -93,6 +97,7 @@ def single_step_script(
     head = (
         "param([long] $SendBy = 0)",
         f"$Cluster = $rehearsedOn = {quoted(cluster)}",
+        f"$SendWithin = {SEND_WITHIN_MS}",
         "$Ignore, $RepairMinutes, $WindowMinutes, $Transcript = @(), 720, 0, 'none'",
         *assignments(step, values),
         _REFUSAL,
@@ -100,7 +105,7 @@ def single_step_script(
         *_imports(needs_old_module=needs_old_module, is_standalone=is_standalone),
     )
     library = _qualified_library("single.ps1", has_modules=True, is_standalone=is_standalone, is_desktop=is_desktop)
-    call = "\n".join(_step(step, 0.0))
+    call = "\n".join(_step(replace(step, undo_attempt=()), 0.0))
     if is_standalone:
         call = for_host(call)
     return "\n".join((qualified("\n".join(head)), *library, qualified(call))) + "\n"
@@ -292,7 +297,7 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
     blocks = (
         ("Early", step.early),
         ("Before", step.before),
-        ("Run", timed_run(step)),
+        ("Run", (*step.undo_attempt, *timed_run(step))),
         ("After", step.after),
         ("LeftBehind", step.left_behind),
     )

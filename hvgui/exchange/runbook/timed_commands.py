@@ -7,16 +7,9 @@ from collections.abc import Iterator
 
 from hvgui.cluster.records.storage import StorageJob, StorageRoute, TimedJob
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.runbook.plan import RunbookStep, code_of
-from hvgui.requests.core.powershell import quoted
+from hvgui.exchange.runbook.plan import RunbookStep
+from hvgui.requests.core.powershell import TIMED, quoted
 
-_COMMANDS = {
-    StorageJob.ZEROS: re.compile(r"\bNew-VHD\b.* -Fixed\b"),
-    StorageJob.IMPORT: re.compile(r"\bImport-VM\b"),
-    StorageJob.CLONE: re.compile(r"\b(?:Export|Import)-VM\b"),
-    StorageJob.MOVE: re.compile(r"\bMove-VMStorage\b"),
-}
-"""A whole step can't be timed, because it may start a VM or wait for a person."""
 _JOBS = "|".join(job.value for job in StorageJob)
 _ENTRY = re.compile(
     rf"^\S*[ \t]*Timed: (\d{{1,12}}) ms \| ({_JOBS}) \| ([1-9]\d{{0,17}}) bytes "
@@ -27,11 +20,14 @@ _MIN_SECONDS = 1.0
 
 
 def timed_run(step: RunbookStep) -> tuple[str, ...]:
-    """Return the commands of a step, with a stopwatch around those that write its disks."""
+    """Return the commands of a step, with a stopwatch around those that its request has marked as `timed`.
+
+    A whole step can't be timed, because it may start a VM or wait for a person.
+    """
     job = step.forecast.job_to_time
     if job is None:
         return step.run
-    rows = [row for row, line in enumerate(step.run) if _COMMANDS[job.route.job].search(code_of(line))]
+    rows = [row for row, line in enumerate(step.run) if line.endswith(TIMED)]
     if not rows:
         return step.run
     first, last = rows[0], rows[-1]

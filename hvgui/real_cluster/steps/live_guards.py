@@ -11,7 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.runbook.partner_guards import with_partner_guards
 from hvgui.real_cluster.steps.absent_vms import VmPresence
 from hvgui.real_cluster.steps.live_partners import LivePartners
-from hvgui.real_cluster.steps.proposal import StepProposal, copy_of, with_step
+from hvgui.real_cluster.steps.proposal import StepProposal, with_steps
 
 
 def with_live_guards(
@@ -24,16 +24,8 @@ def with_live_guards(
     def has_heartbeat(vm: VirtualMachine) -> bool:
         return presence.expects_heartbeat(vm.guid.lower())
 
-    parts = []
-    for part in proposal.every_step:
-        step = with_partner_guards(part.step, cluster, stand_ins[part.id], guest_seconds, has_heartbeat)
-        parts.append(part if step == part.step else with_step(part, step, cluster, values))
-    if not guest_seconds and tuple(parts) == proposal.every_step:
-        return proposal
-    count = len(proposal.all_steps)
-    return replace(
-        parts[0],
-        companions=tuple(parts[1:count]),
-        followers=tuple(parts[count:]),
-        all_pasted=copy_of(parts, cluster, values, guest_seconds),
-    )
+    steps = [
+        with_partner_guards(part.step, cluster, stand_ins[part.id], guest_seconds, has_heartbeat)
+        for part in proposal.every_step
+    ]
+    return with_steps(replace(proposal, guest_time=presence.guest_time), steps, cluster, values)

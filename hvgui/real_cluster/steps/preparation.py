@@ -46,6 +46,7 @@ class Preparation:
     """The VMs of the requests, as the user has seen them."""
     is_preview: bool
     guest_time: GuestTime
+    accepted_keys: frozenset[str]
     answer: Future[StepProposal] = field(default_factory=Future)
     asked_ms: int = 0
     awaited: str = ""

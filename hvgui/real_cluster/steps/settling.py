@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, RealStepKind, ScriptEnd, SentStep, StepCause
+from hvgui.exchange.runbook.script import SEND_WITHIN_MS
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
-from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptResult
+from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.real_cluster.steps.stopwatch import WRITING_STEPS, StepStopwatch
 
 ANSWER_AGE_MS = 15_000

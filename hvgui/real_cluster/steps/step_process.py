@@ -25,7 +25,7 @@ from hvgui.exchange.inventory.collector import console_text, read_setup, start_p
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.powershell_setup import describe_obstacles
 from hvgui.exchange.recording.step_records import ScriptEnd
-from hvgui.exchange.runbook.script import MARK
+from hvgui.exchange.runbook.script import MARK, SEND_WITHIN_MS
 
 if sys.platform == "win32":
 
@@ -50,8 +50,6 @@ else:
             return not lock_descriptor(output.fileno(), blocking=False)
 
 
-SEND_WITHIN_MS = 120_000
-"""A script that hasn't reached its command by then sends nothing."""
 _KEPT_CHARACTERS = 20_000
 _POLL_SECONDS = 0.1
 _MAX_REMOVALS = 50

@@ -44,12 +44,13 @@ _QUOTES = "'\u2018\u2019\u201a\u201b"
 LITERAL_OR_COMMENT = re.compile(f"[{_QUOTES}](?:[^{_QUOTES}]|[{_QUOTES}]{{2}})*[{_QUOTES}]|(?<!\\S)#.*")
 """String literals and comments contain names, which must never be mistaken for code."""
 _PATTERN = re.compile(r"[*?\[\]`]")
-_ESCAPE_ON_SHARE = r"-replace '(?<=^\\\\.*)[\[\]`]', '`$0'"
+_AS_DISK_PATTERN = r"-replace '(?<=^\\\\.*)`', '``' -replace '\[', '[[]'"
 _GUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _MERGE_HOURS = 12
 REMOVE_FILE = "Remove-Item -LiteralPath $args[0] -ErrorAction Stop"
 HAS_FILE = "Test-Path -LiteralPath $args[0]"
 """Commands on a file or folder; see `with_path`."""
+TIMED = "  # This writes the disks."
 NOTHING = "# Nothing changes."
 """The text of a request that asks for what the cluster already has."""
 
@@ -70,12 +71,17 @@ def quoted_pattern(name: str) -> str:
 def disk_pattern(expression: str, known_paths: Iterable[str]) -> str:
     """Return the path of an existing disk as an argument of Get-VHD, Resize-VHD or `New-VHD -ParentPath`.
 
-    On a share, and only there, Hyper-V's module looks for the file with Get-ChildItem, which reads brackets as a
-    pattern. The documentation doesn't say so. `known_paths`: what the lab expects of `expression`.
+    Hyper-V's module reads brackets as a pattern, which the documentation doesn't say. On a share, it also knows
+    backticks. `known_paths`: what the lab expects of `expression`.
     """
-    if any(path.startswith("\\\\") and _PATTERN.search(path) for path in known_paths):
-        return f"({expression} {_ESCAPE_ON_SHARE})"
+    if any(_PATTERN.search(path) for path in known_paths):
+        return f"({expression} {_AS_DISK_PATTERN})"
     return expression
+
+
+def timed(command: str) -> str:
+    """Return a line that writes disks. A script times all from the first such line to the last, to learn the speed."""
+    return f"{command}{TIMED}"
 
 
 def unquoted(literal: str) -> str:
@@ -350,12 +356,21 @@ def merged(cluster: Cluster, vm: VmId) -> str:
 
 
 def _until_merged(vm: str) -> str:
-    late = stop_if("(Get-Date) -gt $end", f"Hyper-V is still merging disks after {_MERGE_HOURS} hours.")
+    """The hours count from the last progress of a merge on the VM's node, which is job 50."""
+    jobs = "Get-CimInstance -Namespace 'root\\virtualization\\v2' -ClassName Msvm_ConcreteJob"
+    merges = f"{jobs} -ComputerName $merging.ComputerName | Where-Object {{ $_.JobType -eq 50 }}"
+    stalled = quoted(f"Hyper-V's merge has made no progress for {_MERGE_HOURS} hours. Nothing was canceled.")
     return steps(
-        f"$end = (Get-Date).AddHours({_MERGE_HOURS})",
+        "$seen = @()",
         "do {",
-        *indented(late, "Start-Sleep -Seconds 5"),
-        f"}} while (({vm}).OperationalStatus -contains 'MergingDisks')",
+        *indented(
+            "Start-Sleep -Seconds 5",
+            f"$merging = {vm}",
+            f"$progress = [string] @({merges} | ForEach-Object {{ $_.PercentComplete }})",
+            f"if ($seen -notcontains $progress) {{ $seen += $progress; $end = (Get-Date).AddHours({_MERGE_HOURS}) }}",
+            f"if ((Get-Date) -gt $end) {{ throw (New-Object TimeoutException {stalled}) }}",
+        ),
+        "} while ($merging.OperationalStatus -contains 'MergingDisks')",
     )
 
 

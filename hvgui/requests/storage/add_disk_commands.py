@@ -23,6 +23,7 @@ from hvgui.requests.core.powershell import (
     on_host,
     quoted,
     steps,
+    timed,
     whole_megabytes,
 )
 from hvgui.requests.core.problems import lun_name
@@ -100,7 +101,8 @@ class AddDiskCommands:
         parts.append(on_host(self.plan.cluster, self.plan.vm.owner))
         # Otherwise, pasted commands would go on and attach somebody else's file of this name.
         parts.append("-ErrorAction Stop")
-        return " ".join(parts)
+        command = " ".join(parts)
+        return timed(command) if disk.kind is DiskKind.FIXED else command
 
     def _attach_all(self) -> Iterator[str]:
         for _ in range(self.plan.controllers):

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.values.windows_paths import is_on_share, plain_path
-from hvgui.requests.core.powershell import HAS_FILE, REMOVE_FILE, disk_pattern, quoted, stop_if, with_path
+from hvgui.requests.core.powershell import HAS_FILE, REMOVE_FILE, disk_pattern, quoted, stop_if, timed, with_path
 
 DISCARDS_COPIES = "foreach ($copy in $copies) { "
 """How the line begins that removes the script's own copies."""
@@ -24,7 +24,7 @@ def copy_disks(node: str, folder: str) -> Iterator[str]:
     """Yield the commands that copy the files in `$disks` into a folder, and list their copies in `$copies`."""
     host = quoted(node)
     is_share = is_on_share(folder)
-    yield "foreach ($disk in $disks) {"
+    yield timed("foreach ($disk in $disks) {")
     yield f"    $copy = {quoted(folder)} + ($disk -replace '.*\\\\', '\\')"
     exists = with_path(host, HAS_FILE, "$copy", is_share=is_share)
     yield f"    if ({exists}) {{ throw ('The file ' + $copy + ' already exists.') }}"

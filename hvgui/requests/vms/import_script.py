@@ -52,6 +52,7 @@ from hvgui.requests.core.powershell import (
     quoted_pattern,
     steps,
     stop_if,
+    timed,
     with_path,
     without_checkpoints,
 )
@@ -256,7 +257,7 @@ def _from_original(cluster: Cluster, incoming: IncomingVm, original: VirtualMach
     yield stop_if(has_export, f"The folder {export} already exists.")
     yield "try {"
     yield from _block(
-        export_command,
+        timed(export_command),
         f"$file = '{{0}}\\{{1}}\\Virtual Machines\\{{2}}.{ending}' -f {quoted(export)}, $vm.Name, $vm.Id",
         *_import(cluster, incoming),
         *_set_start_action(incoming),
@@ -292,6 +293,7 @@ def _import(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
         compare += " -GenerateNewId"
     yield f"$report = {compare} {host}"
     yield "$planned = $report.VM"
+    import_command = "$new = Import-VM -CompatibilityReport $report"
     commands = (
         *_adjust_hardware(incoming),
         *_adjust_identity(incoming),
@@ -301,7 +303,7 @@ def _import(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
         "if ($unsolved) { throw (($unsolved.Message -join ' ') + ' (MessageId ' + $unsolved.MessageId + ')') }",
         # From here on, a VM may have the copies, even if the command fails.
         *(("$copies = @()",) if incoming.copies_from_own_export else ()),
-        "$new = Import-VM -CompatibilityReport $report",
+        timed(import_command) if incoming.copies_files else import_command,
     )
     if not incoming.is_copy:
         # With the export's own ID and perhaps its files, the planned VM isn't the script's alone to remove.

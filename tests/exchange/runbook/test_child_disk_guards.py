@@ -5,7 +5,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.exchange.runbook.child_disk_guards import accepting_known_children
 from hvgui.exchange.runbook.steps import step_of
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
@@ -66,5 +65,7 @@ def test_confirmed_step_passes_the_child_that_it_has_named(real):
     on_image = replace(record.vms[OFF].disks[0], path=CHILD, kind=DiskKind.DIFFERENCING, parent=IMAGE)
     record = replace(record, vms=(*record.vms[:ALONE_OFF], replace(record.vms[ALONE_OFF], disks=(on_image,))))
     assert "TEST02 would be ruined" in step_of(StartVm(OFF), Cluster(record)).warnings[0]
-    begin_with_child(real, record, lambda step, cluster: accepting_known_children(step, StartVm(OFF), cluster))
+    (obstacle,) = step_of(StartVm(OFF), Cluster(record)).obstacles
+    accepting = f"$acceptedObstacles = @('{obstacle.key}')"
+    begin_with_child(real, record, lambda step, _: replace(step, before=(accepting, *step.before)))
     assert real.run().commands == ["Start-VM"]

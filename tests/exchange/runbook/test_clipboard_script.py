@@ -208,10 +208,10 @@ def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: Mo
     ("trouble", "error"),
     [
         pytest.param("$PSVersionTable.PSVersion = [version] '7.4'", "Windows PowerShell", id="7"),
-        pytest.param("$Real.updater = @{ isRunning = $true }", "(Updater)", id="updater"),
-        ("$Real.quirks.noDcom = 'NODE1'", "(DCOM)"),
-        ("$Real.quirks.noWinRM = 'NODE2'", "(WinRM)"),
-        ("$Real.vms[0].role.possible = @('NODE1')", "(Drains)"),
+        pytest.param("$Real.updater = @{ isRunning = $true }", "Cluster-Aware Updating is updating", id="updater"),
+        ("$Real.quirks.noDcom = 'NODE1'", "DCOM"),
+        ("$Real.quirks.noWinRM = 'NODE2'", "WinRM"),
+        ("$Real.vms[0].role.possible = @('NODE1')", "can't leave NODE1"),
     ],
 )
 def test_copy_has_the_first_checks_that_concern_it(trouble: str, error: str, real: MockCluster) -> None:
@@ -222,7 +222,7 @@ def test_copy_has_the_first_checks_that_concern_it(trouble: str, error: str, rea
     (run,) = real.paste(text)
     assert run.commands == []
     assert error in run.errors[0]
-    assert "Test-Ready" not in copied(cluster, SetNotes(RUNS, "Stop-Computer"))
+    assert "Assert-Dcom" not in copied(cluster, SetNotes(RUNS, "Stop-Computer"))
 
 
 @pytest.mark.thorough

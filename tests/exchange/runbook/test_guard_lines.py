@@ -49,6 +49,9 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.runbook import guards, request_guards, vm_guards
+from hvgui.exchange.runbook.drain_guards import others_have_room
+from hvgui.exchange.runbook.guard import lines_of
+from hvgui.exchange.runbook.name_guards import new_name_is_free
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule
 from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet
@@ -114,14 +117,14 @@ def test_checks_of_nodes() -> None:
     assert guards.script_runs_elsewhere(cluster, NODE2) == "Assert-Elsewhere 'NODE2'"
     sizes = [guards.has_memory(cluster, NODE2, size_bytes) for size_bytes in (MIB, MIB + 1)]
     assert sizes == ["Assert-Memory 'NODE2' 1", "Assert-Memory 'NODE2' 2"]
-    assert list(guards.can_be_drained(cluster, NODE1)) == [
+    assert list(lines_of(others_have_room(cluster, (NODE1,), 0))) == [
         "Assert-Node 'NODE1' 'Up', 'Paused'",
         "Assert-Node 'NODE2', 'NODE3' Up",
         "Assert-Room -For 'NODE1' -On 'NODE2', 'NODE3'",
     ]
-    *_, room = guards.can_be_drained(cluster, NODE1, NODE2, staying_bytes=GIB)
+    *_, room = lines_of(others_have_room(cluster, (NODE1, NODE2), GIB))
     assert room == "Assert-Room -For 'NODE1', 'NODE2' -On 'NODE3' -StayingMegabytes 1024"
-    assert len(list(guards.can_be_drained(cluster, NODE1, NODE2, NODE3))) == 1
+    assert len(list(others_have_room(cluster, (NODE1, NODE2, NODE3), 0))) == 1
 
 
 def test_drained_node_may_keep_the_vms_that_stayed_in_the_rehearsal() -> None:
@@ -137,8 +140,9 @@ def test_checks_of_roles_and_names() -> None:
     cluster = lab(VM, vm_on(NODE1, 1, state=VmState.SAVED))
     assert [guards.vm_is(cluster, vm) for vm in (0, 1)] == ["Assert-Role 'VM00' Online", "Assert-Role 'VM01' Offline"]
     assert guards.vm_is(cluster, 1, "Online", NODE1) == "Assert-Role 'VM01' Online -On 'NODE1'"
-    assert vm_guards.name_is_free(cluster, "A") == ("Assert-Value 'The number of VMs named A' (Get-VMCount 'A') 0",)
-    assert vm_guards.name_is_free(lab(release=OLD), "A") == ()
+    free = "Assert-Value 'The number of VMs named A' (Get-VMCount 'A' -On 'NODE1') 0"
+    assert lines_of(new_name_is_free(RenameVm(1, "A"), cluster)) == (free,)
+    assert lines_of(new_name_is_free(RenameVm(0, "A"), lab(VM, release=OLD))) == ()
 
 
 @pytest.mark.parametrize(
@@ -209,7 +213,7 @@ def around(request: Request, before: Cluster, *changed: Any) -> list[str]:
     for record in changed:
         after.put(record)
     return [
-        *request_guards.preconditions(request, before),
+        *lines_of(request_guards.preconditions(request, before)),
         "...",
         *request_guards.cluster_result_guards(request, before, after),
     ]
@@ -220,7 +224,7 @@ def on_vm(request: Request, old: VirtualMachine | None, new: VirtualMachine | No
     other = vm_on(NODE2, 1, disks=(SHARED,), name="Other")
     before, after = (lab(*filter(None, (vm, other)), release=release) for vm in (old, new))
     return [
-        *request_guards.preconditions(request, before),
+        *lines_of(request_guards.preconditions(request, before)),
         "...",
         *vm_guards.vm_result_guards(request, old, before, 0, after),
     ]
@@ -284,6 +288,8 @@ def test_nothing_is_checked_where_nothing_can_differ() -> None:
         "no migration settings": around(SetMigrationSettings(), lab()),
     }
     checked = {name: [line for line in lines if "Assert-Value" in line] for name, lines in cases.items()}
+    (replication,) = checked.pop("no such checkpoint")
+    assert "ReplicationMode" in replication
     assert {name: lines for name, lines in checked.items() if lines} == {}
     waits = {"the role tells", "no such disk", "no such checkpoint"}  # for merges
     assert {name for name, lines in cases.items() if lines != ["..."]} == waits

@@ -18,6 +18,7 @@ from hvgui.cluster.records.vm_settings import start_order_of
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.runbook.guard import lines_of
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep
 from hvgui.exchange.runbook.request_guards import preconditions
 from hvgui.exchange.runbook.transcript import compare_transcript
@@ -569,7 +570,7 @@ def test_disk_on_a_lun_is_not_checked_by_its_path_in_the_lab() -> None:
     vm = machine(1, "DB01", 1, VmState.OFF)
     vm = replace(vm, disks=(vm.disks[0], replace(vm.disks[1], volume=None, lun=SPARE, path="F:\\Data\\data.vhdx")))
     before, delete = Cluster(record_of(vms=(vm,))), DeleteVm(OFF, True)
-    assert "Assert-OwnFiles $vm 'delete'" in preconditions(delete, before)
+    assert "Assert-OwnFiles $vm 'delete'" in lines_of(preconditions(delete, before))
     gone = vm_result_guards(delete, vm, before, OFF, Cluster(record_of(vms=())))
     added = vm_result_guards(SetNotes(OFF, ""), replace(vm, disks=()), before, OFF, before)
     for lines in (gone, added):

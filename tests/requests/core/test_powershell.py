@@ -100,7 +100,7 @@ def test_a_new_vm_is_made_on_its_node_and_its_files_beside_its_disk() -> None:
     services = "|".join(service.guid for service in IntegrationService)
     assert wish.statements(cluster).splitlines() == [
         r"New-VHD -Path 'C:\ClusterStorage\Volume1\WEB09\WEB09.vhdx' -SizeBytes 64424509440 -Fixed"
-        " -ComputerName 'NODE1'",
+        " -ComputerName 'NODE1'  # This writes the disks.",
         "$created = New-VM -Name 'WEB09' -MemoryStartupBytes 1073741824 -Generation 1"
         r" -Path 'C:\ClusterStorage\Volume1'"
         r" -VHDPath 'C:\ClusterStorage\Volume1\WEB09\WEB09.vhdx' -ComputerName 'NODE1'",

@@ -21,6 +21,7 @@ from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.following.allow_changes import AllowChanges
+from hvgui.gui.shell.following.obstacle_boxes import ObstacleBoxes
 from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
 from hvgui.gui.style.application_style import grow_on_screen
@@ -39,6 +40,7 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.steps.accepted_obstacles import UnacceptedObstaclesError
 from hvgui.real_cluster.steps.allowed import is_sequence, restarted_vms, split_into_steps
 from hvgui.real_cluster.steps.boot_watch import GuestTime
 from hvgui.real_cluster.steps.cautions import VERDICT_AFTERWARD, before_a_step
@@ -133,7 +135,9 @@ class ConfirmStep(QuestionDialog):
         self._facts = self._make_facts()
         self._progress.setFixedHeight(_PROGRESS_PIXELS)
         self._offer = self._make_offer()
-        for part, stretch in ((self._progress, 0), (self._offer, 0), (self._facts, 100)):
+        self.obstacles = ObstacleBoxes(self)
+        self.obstacles.changed.connect(self._wait_for_ticks)
+        for part, stretch in ((self.obstacles, 0), (self._progress, 0), (self._offer, 0), (self._facts, 100)):
             self.answer.column.insertWidget(self.answer.column.indexOf(self.answer.details), part, stretch)
         self._add_commands_link()
         self.answer.column.addStretch(1)
@@ -254,6 +258,10 @@ class ConfirmStep(QuestionDialog):
         self._show_waiting(tr("The step is checked when you stop typing."), is_busy=False)
         self._typing.start()
 
+    def _wait_for_ticks(self) -> None:
+        self._show_waiting(tr("The step is checked again in a moment."), is_busy=False)
+        self._typing.start()
+
     def _check(self) -> None:
         self._typing.stop()
         self._loses_something = self._is_expected_to_lose()  # A new reading may have shown more.
@@ -281,6 +289,7 @@ class ConfirmStep(QuestionDialog):
             self._wanted.selected_vms,
             self._seen_vms,
             guest_time=GuestTime(self.guest_time.value),
+            accepted_keys=self.obstacles.accepted_keys,
         )
         self._bridge.follow(self._preparing, self._on_proposal)
 
@@ -336,6 +345,7 @@ class ConfirmStep(QuestionDialog):
         self._preparing = None
         self._checked_ns = self._bridge.present_ns
         proposal = self.proposal = answer.result()
+        self.obstacles.show_obstacles(proposal.accepted)
         self._progress.hide()
         if self.go_on_button.hasFocus():
             self.buttons.cancel.setFocus()
@@ -400,6 +410,8 @@ class ConfirmStep(QuestionDialog):
             sentence = tr("Nothing was sent, because hvgui has disconnected.")
         elif (error := answer.exception()) is not None:
             sentence = str(error) if isinstance(error, LabError) else error_sentence(error)
+            if isinstance(error, UnacceptedObstaclesError):
+                self.obstacles.show_obstacles(error.obstacles)
         else:
             return False
         had_commands = not self._facts.isHidden()
@@ -434,7 +446,7 @@ class ConfirmStep(QuestionDialog):
 
     def _set_sending(self, is_sending: bool) -> None:
         self._is_sending = is_sending
-        for part in (self.line, self.guest_time, self.buttons.cancel):
+        for part in (self.line, self.guest_time, self.obstacles, self.buttons.cancel):
             part.setEnabled(not is_sending)
 
     def _on_sent(self, answer: Future[str]) -> None:

@@ -18,7 +18,7 @@ OWN_FUNCTIONS = {
     "Confirm-One": "Confirm-One stops the step unless exactly one object was found.",
     "Undo-NewDisk": "Undo-NewDisk deletes the empty file that this step has created, if it can't be attached.",
     "Get-StorageMove": "Get-StorageMove lists the storage migrations that are running on a node.",
-    "Wait-Moves": "Wait-Moves waits until no VM is moving.",
+    "Wait-Moves": "Wait-Moves waits until the VMs that this step moves have arrived.",
     "Stop-StorageMaintenance": "Stop-StorageMaintenance ends maintenance mode for the node's drives.",
     "Clear-StorageMaintenance": "Clear-StorageMaintenance ends maintenance mode for any drive that stays in it.",
 }

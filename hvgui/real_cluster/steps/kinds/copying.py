@@ -20,23 +20,17 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepGoal
 from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
-from hvgui.exchange.runbook.space_guards import keep_share_free
+from hvgui.exchange.runbook.space_guards import peak_bytes_by_place
 from hvgui.real_cluster.steps.evidence import GoalInReading
 from hvgui.real_cluster.steps.kinds.importing import KindOfNewVmStep, imported_settings
 from hvgui.real_cluster.steps.kinds.kind import StepTrial, only_as_runbook
-from hvgui.requests.checks.storage.space_checks import shortage
-from hvgui.requests.checks.vms.import_checks import is_by_hand, peak_bytes
-from hvgui.requests.checks.vms.incoming_vm import IncomingVm
-from hvgui.requests.checks.vms.new_vm_checks import needs_by_place
+from hvgui.requests.checks.vms.import_checks import is_by_hand
+from hvgui.requests.core.powershell import TIMED
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.vms.import_and_clone import CloneVm, temporary_checkpoint_text
 from hvgui.requests.vms.import_script import temporary_export
 
-KEPT_PERCENT = 10
-"""How much of a shared volume stays free beside the export and the copy. A full one pauses every VM on it."""
-LEAVES_TOO_LITTLE = "leaves-too-little"
 _CHECKPOINT_FILES = (".avhd", ".avhdx")
-_FREE_SOME = "Select another location, or free some space."
 
 # These lines are spelled out here, and not taken from the script's generator, so that a change there is refused.
 _GET_NEW = "Get-VM -Id $new.Id -ComputerName $new.ComputerName"
@@ -94,8 +88,6 @@ class CopyStep(KindOfNewVmStep[CloneVm]):
             yield only_as_runbook("copy a VM with a GPU, an assigned device, Fibre Channel or a shared disk")
         elif is_by_hand(cluster, incoming):
             yield only_as_runbook("copy a VM to a dedicated LUN, or to the local drive of another node")
-        else:
-            yield from _room_problems(cluster, incoming)
 
     def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
         return super().waits_for(goal, goal.name, earlier)
@@ -111,9 +103,6 @@ class CopyStep(KindOfNewVmStep[CloneVm]):
 
     def completed(self, request: CloneVm, cluster: Cluster, now: datetime) -> CloneVm:
         return replace(request, connect_anyway=False, start_action=StartAction.NOTHING)
-
-    def standalone_step(self, request: CloneVm, trial: StepTrial) -> RunbookStep:
-        return replace(trial.step, before=keep_share_free(trial.step.before, KEPT_PERCENT))
 
     def goal(self, request: CloneVm, before: Cluster, after: Cluster) -> StepGoal:
         original = before.vms[request.vm]
@@ -149,7 +138,7 @@ class CopyStep(KindOfNewVmStep[CloneVm]):
         size = place_size(cluster, place)
         if size is None:
             return f"{where}. The free space wasn't read, so the step measures it before it exports."
-        needed = format_bytes(_peak_bytes_by_place(cluster, incoming)[place])
+        needed = format_bytes(peak_bytes_by_place(cluster, incoming)[place])
         free = f"{place.name_in_sentence(cluster)} has {format_bytes(size.room_bytes)} free"
         return f"{where}, and {free} for about {needed} of export and copy."
 
@@ -163,36 +152,9 @@ class CopyStep(KindOfNewVmStep[CloneVm]):
         return bool(seen.jobs_on_node(TaskKind.CLONE)) or super().is_in_progress(seen)
 
 
-def _peak_bytes_by_place(cluster: Cluster, incoming: IncomingVm) -> dict[StoragePlace, int]:
-    """Return the most that is written to each place. The export and all files arrive in that of the first disk."""
-    needs = dict(needs_by_place(cluster, incoming.vm))
-    needs[StoragePlace.of(cluster, incoming.vm.disks[0])] = peak_bytes(incoming)
-    return needs
-
-
-def _room_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
-    """Refuse what is known not to fit. The script measures the files and the free space again."""
-    name = incoming.vm.name
-    for place, needed_bytes in _peak_bytes_by_place(cluster, incoming).items():
-        if lack := shortage(cluster, place, needed_bytes):
-            text = f"Can't copy to {name} because the export and the copy need {lack.needed} on {lack.name}"
-            yield Problem("no-room-meanwhile", lack.with_reserve(f"{text}, and {lack.free} is free."), _FREE_SOME)
-            continue
-        size = place_size(cluster, place)
-        if place.volume is None or size is None:
-            continue
-        left_bytes = size.room_bytes - needed_bytes
-        if 100 * left_bytes < KEPT_PERCENT * size.size_bytes:
-            text = (
-                f"Can't copy to {name} because the export and the copy would leave {format_bytes(left_bytes)} on "
-                f"{place.name_in_sentence(cluster)}, which is less than a tenth of it."
-            )
-            yield Problem(LEAVES_TOO_LITTLE, text, _FREE_SOME)
-
-
 def _variables_hold_the_copy(step: RunbookStep) -> bool:
     """Return whether `$planned` and `$new` can only be the VM that the step's own import creates."""
-    lines = [code_of(line).strip() for line in step.run]
+    lines = [code_of(line.removesuffix(TIMED)).strip() for line in step.run]
     has_new_id = any(line.startswith("$report = Compare-VM ") and " -GenerateNewId" in line for line in lines)
     return has_new_id and set(filter(_SETS_THE_COPY.search, lines)) == _SOURCES_OF_THE_COPY
 
@@ -200,7 +162,7 @@ def _variables_hold_the_copy(step: RunbookStep) -> bool:
 def _removes_own_export(line: str, step: RunbookStep) -> bool:
     """Return whether a line removes a folder that didn't exist until the step exported into it, and nothing else."""
     texts = literals_and_comments((line,))
-    earlier = [other.strip() for other in step.run[: step.run.index(line)]]
+    earlier = [other.removesuffix(TIMED).strip() for other in step.run[: step.run.index(line)]]
     for way in _WAYS_TO_A_FOLDER:
         if code_of(line).strip() != f"finally {{ {way.format(_REMOVE)} }}":
             continue

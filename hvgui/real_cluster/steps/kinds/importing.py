@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
 
@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.windows_paths import is_below, parent_folder
+from hvgui.cluster.values.windows_paths import is_below, is_on_share, parent_folder
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.real_cluster.steps.evidence import ON_THE_WAY, GoalInReading, StepEvidence
@@ -105,6 +105,15 @@ class ImportStep(KindOfNewVmStep[ImportVm]):
         if line.strip() == REMOVE_PLANNED_VM or line.strip().startswith(DISCARDS_COPIES):
             return True
         return losing_commands([line]) == {"Remove-VMSavedState"}
+
+    def describe_answers(self, request: ImportVm, cluster: Cluster, values: Mapping[str, str]) -> str:
+        if not is_on_share(values["ExportFolder"]):
+            return ""
+        node = cluster.nodes[request.machine.owner].name
+        return (
+            f"{node} has to reach the share for your account, which takes constrained delegation. "
+            "That is tried before any disk is copied."
+        )
 
     def goal(self, request: ImportVm, before: Cluster, after: Cluster) -> StepGoal:
         new = request.incoming(before).on_real_cluster.vm

@@ -11,7 +11,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.volume_space import place_size
 from hvgui.cluster.values.names import list_names
@@ -25,23 +24,19 @@ from hvgui.exchange.recording.step_records import (
     StepCause,
     StepGoal,
 )
-from hvgui.exchange.runbook.drift_guards import cancel_storage_move, refresh_command
 from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.exchange.runbook.space_guards import room_for_move
+from hvgui.exchange.runbook.role_refresh import REFRESH
 from hvgui.real_cluster.following.last_known_values import is_up
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.file_places import find_places, intended_places
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepTrial, only_as_runbook
 from hvgui.real_cluster.steps.kinds.row_limits import backup_limits
-from hvgui.requests.checks.disks.disk_plan import shared_file_name
-from hvgui.requests.checks.storage.space_checks import shortage
 from hvgui.requests.checks.vms.incoming_vm import USUAL_DISK_FOLDER
+from hvgui.requests.core.powershell import quoted, stop_if
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.failover.high_availability import RefreshRole
-from hvgui.requests.migration.storage_migration import CancelStorageMigration, MoveStorage, busy_nodes, relocation
+from hvgui.requests.migration.storage_migration import CancelStorageMigration, MoveStorage, relocation
 from hvgui.requests.migration.volume_evacuation import stored_bytes, stored_bytes_by_place
-
-_REFRESH = "Update-ClusterVirtualMachineConfiguration"
 
 
 class MoveStorageStep(KindOfVmStep[MoveStorage]):
@@ -50,7 +45,7 @@ class MoveStorageStep(KindOfVmStep[MoveStorage]):
     recorded_as = RealStepKind.MOVE_STORAGE
     request_type = MoveStorage
     verb = "Move"
-    changing_commands = f"Move-VMStorage {_REFRESH}"
+    changing_commands = f"Move-VMStorage {REFRESH}"
     usual_way_back = "You can cancel it, or move the files back."
     title_of_several = "Move the files of {count} VMs"
     settings_topics = (Topic.NODE, Topic.VMS, Topic.VM_DISKS, Topic.VM_FOLDERS, Topic.CHECKPOINTS)
@@ -67,32 +62,17 @@ class MoveStorageStep(KindOfVmStep[MoveStorage]):
         if vm.protection.is_fragile:
             text = f"hvgui doesn't move the files of {vm.name}, because its disks may be damaged."
             yield Problem("fragile", text, "Follow Health's advice for it first.")
-        if not request.only:
-            yield from _whole_vm_limits(cluster, vm)
-        if busy_nodes(cluster, vm.owner, vm.owner):
-            text = f"{cluster.nodes[vm.owner].name} is at its limit of {storage_migration_limit(cluster)} storage"
-            yield Problem(
-                "at-limit", f"{text} migrations, so Hyper-V would fail this one.", "Wait until one has ended."
+        if not request.only and all_images_of(cluster, vm):
+            text = (
+                f"hvgui doesn't move all of {vm.name} on a real cluster, because Hyper-V may take its base image away."
             )
-        if lack := shortage(cluster, request.target_place(cluster), room_for_move(request, cluster, vm)):
-            text = f"With a margin for what is written meanwhile, the move needs {lack.needed} on {lack.name}"
-            remedy = "Select another location, or free some space."
-            yield Problem("no-room-meanwhile", lack.with_reserve(f"{text}, and {lack.free} is free."), remedy)
+            yield Problem("runbook-only", text, "Select its disks and folders, which leaves the image in place.")
 
     def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
         # The guards of two moves would both count on the same free space.
         return earlier.kind is goal.kind or super().waits_for(goal, vm_name, earlier)
 
     # What is sent
-
-    def standalone_step(self, request: MoveStorage, trial: StepTrial) -> RunbookStep:
-        step = trial.step
-        vm = self.known_vm(request, trial.before)
-        if not request.moves_parts(vm):
-            step = replace(step, before=(*step.before, "Assert-NoBaseImage $vm"))
-        if vm.highly_available:
-            step = replace(step, run=(*step.run, refresh_command(vm)))
-        return step
 
     def goal(self, request: MoveStorage, before: Cluster, after: Cluster) -> StepGoal:
         vm = self.known_vm(request, before)
@@ -164,14 +144,6 @@ def _new_folders(request: MoveStorage, cluster: Cluster, vm: VirtualMachine) -> 
     return tuple(dict.fromkeys((*going.folder_by_slot.values(), *(folder.path for folder in going.folders or ()))))
 
 
-def _whole_vm_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    if all_images_of(cluster, vm):
-        text = f"hvgui doesn't move all of {vm.name} on a real cluster, because Hyper-V may take its base image away."
-        yield Problem("runbook-only", text, "Select its disks and folders, which leaves the image in place.")
-    elif name := shared_file_name(cluster, vm):
-        yield Problem("same-file-name", f"{vm.name} has two files named {name}.", "Move one disk at a time.")
-
-
 class CancelStorageMoveStep(KindOfVmStep[CancelStorageMigration]):
     """Cancels Hyper-V's job. Ending the PowerShell that has begun the move would cancel nothing."""
 
@@ -196,7 +168,7 @@ class CancelStorageMoveStep(KindOfVmStep[CancelStorageMigration]):
     def standalone_step(self, request: CancelStorageMigration, trial: StepTrial) -> RunbookStep:
         vm = self.known_vm(request, trial.before)
         node = trial.before.nodes[vm.owner].name
-        return replace(trial.step, run=cancel_storage_move(node, vm), hosts=(node,))
+        return replace(trial.step, run=_cancel_commands(node, vm), hosts=(node,))
 
     def outlook(self, request: CancelStorageMigration, trial: StepTrial) -> Remark:
         stay = f"The files of {self.known_vm(request, trial.before).name} stay where they are"
@@ -211,6 +183,19 @@ class CancelStorageMoveStep(KindOfVmStep[CancelStorageMigration]):
         if job is not None and job.state is TaskState.SUCCEEDED:
             return StepEvidence.MOVED_ANYWAY
         return reached_if(job is not None)
+
+
+def _cancel_commands(node: str, vm: VirtualMachine) -> tuple[str, ...]:
+    """Return the commands that cancel the job which moves the files of a VM."""
+    is_its_job = f"$_.VirtualSystemName -eq {quoted(vm.guid)}"
+    terminate = "-MethodName RequestStateChange -Arguments @{ RequestedState = [uint16] 4 }"
+    return (
+        f"$job = @(Get-StorageMove {quoted(node)} | Where-Object {{ {is_its_job} }})",
+        stop_if("-not $job", f"The files of {vm.name} are no longer being moved."),
+        f"$answer = $job[0] | Invoke-CimMethod {terminate}",
+        # The second number means that the job has begun to end.
+        stop_if("0, 4096 -notcontains $answer.ReturnValue", "Hyper-V has refused to cancel the move."),
+    )
 
 
 def _may_hide_move(seen: GoalInReading) -> bool:
@@ -230,7 +215,7 @@ class RefreshRoleStep(KindOfVmStep[RefreshRole]):
     recorded_as = RealStepKind.REFRESH_ROLE
     request_type = RefreshRole
     verb = "Refresh"
-    changing_commands = _REFRESH
+    changing_commands = REFRESH
     usual_way_back = "It changes nothing of the VM."
     confirmed_text = "Its script has checked that the role knows the VM's files."
     is_forecast = False

@@ -45,10 +45,8 @@ def losing_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
 
 
 def backup_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Yield that a backup is working on a VM, or may be."""
-    if vm.protection.is_backing_up:
-        yield Problem("backing-up", f"{vm.name} is being backed up.", "Wait until the backup has finished.")
-    elif has_reading_missed(cluster, (Topic.VM_OPERATIONS,), vm.owner, vm.id):
+    """Yield that it isn't known whether a backup is working on a VM. One that is known is a guard's obstacle."""
+    if not vm.protection.is_backing_up and has_reading_missed(cluster, (Topic.VM_OPERATIONS,), vm.owner, vm.id):
         yield _unread(f"whether {vm.name} is being backed up")
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind
-from hvgui.exchange.runbook import drift_guards
+from hvgui.exchange.runbook.role_refresh import REFRESH
 from hvgui.real_cluster.steps.kinds import row_limits, row_texts
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
 from hvgui.real_cluster.steps.kinds.vm_step import StepRow
@@ -71,20 +71,18 @@ ROWS = (
         RealStepKind.MEMORY,
         SetMemory,
         verb="Change memory",
-        commands="Set-VMMemory",
+        commands=f"Set-VMMemory {REFRESH}",
         way_back=_SET_AGAIN,
         settings=(FactSubject.MEMORY,),
-        refreshes_role=True,
         other_way_back=row_texts.way_back_from_memory,
     ),
     StepRow(
         RealStepKind.PROCESSORS,
         SetProcessors,
         verb="Change processors",
-        commands="Set-VMProcessor",
+        commands=f"Set-VMProcessor {REFRESH}",
         way_back=_SET_AGAIN,
         settings=(FactSubject.PROCESSORS,),
-        refreshes_role=True,
     ),
     StepRow(
         RealStepKind.ADD_DISK,
@@ -104,8 +102,6 @@ ROWS = (
         way_back="hvgui doesn't shrink disks.",
         settings=(FactSubject.DISK_SIZE,),
         limits=row_limits.expand_limits,
-        guards=drift_guards.has_same_disk,
-        refreshes_role=True,
         reminder="To use the new space, extend the volume in the guest.",
     ),
     StepRow(
@@ -116,7 +112,6 @@ ROWS = (
         commands="Add-VMDvdDrive Set-VMDvdDrive",
         way_back="You can eject it again.",
         settings=(FactSubject.DISC,),
-        refreshes_role=True,
     ),
     StepRow(
         RealStepKind.EJECT_ISO,
@@ -126,30 +121,25 @@ ROWS = (
         commands="Set-VMDvdDrive",
         way_back="You can insert it again.",
         settings=(FactSubject.DISC,),
-        refreshes_role=True,
     ),
     StepRow(
         RealStepKind.ADAPTER,
         SetAdapter,
         verb="Change adapter",
-        commands="Disconnect-VMNetworkAdapter Set-VMNetworkAdapterVlan Connect-VMNetworkAdapter",
+        commands=f"Disconnect-VMNetworkAdapter Set-VMNetworkAdapterVlan Connect-VMNetworkAdapter {REFRESH}",
         way_back="You can set the old values again, but its clients may lose their connections meanwhile.",
         settings=(FactSubject.SWITCH, FactSubject.VLAN),
         limits=row_limits.adapter_limits,
-        guards=drift_guards.has_same_adapter,
-        refreshes_role=True,
         leftovers="The adapter may be left disconnected.",
     ),
     StepRow(
         RealStepKind.ADD_ADAPTER,
         AddAdapter,
         verb="Add adapter",
-        commands="Add-VMNetworkAdapter Set-VMNetworkAdapterVlan Connect-VMNetworkAdapter",
+        commands=f"Add-VMNetworkAdapter Set-VMNetworkAdapterVlan Connect-VMNetworkAdapter {REFRESH}",
         way_back="You can disconnect it, or remove it again.",
         settings=(FactSubject.ADAPTER_COUNT,),
         limits=row_limits.new_adapter_limits,
-        guards=drift_guards.has_same_adapter_count,
-        refreshes_role=True,
         leftovers="The adapter may be there, but disconnected.",
     ),
     StepRow(
@@ -168,7 +158,6 @@ ROWS = (
         way_back=_SET_AGAIN,
         settings=(FactSubject.START_ACTION,),
         limits=row_limits.start_action_limits,
-        refreshes_role=True,
     ),
     StepRow(
         RealStepKind.RENAME,
@@ -177,7 +166,6 @@ ROWS = (
         commands="Rename-VM",
         way_back="You can give it its old name again.",
         settings=(FactSubject.NAME, FactSubject.ROLE_NAME),
-        refreshes_role=True,
         reminder="Its files and its guest keep their names.",
     ),
     StepRow(
@@ -188,7 +176,6 @@ ROWS = (
         way_back="You can enter the old notes again.",
         settings=(FactSubject.NOTES,),
         limits=row_limits.notes_limits,
-        guards=drift_guards.has_same_notes,
     ),
     StepRow(
         RealStepKind.PRIORITY,
@@ -198,7 +185,6 @@ ROWS = (
         way_back="You can set the old priority again.",
         settings=(FactSubject.PRIORITY,),
         limits=row_limits.priority_limits,
-        guards=drift_guards.has_same_priority,
     ),
     StepRow(
         RealStepKind.CHECKPOINT,
@@ -215,12 +201,10 @@ ROWS = (
         RealStepKind.REMOVE_ADAPTER,
         RemoveAdapter,
         verb="Remove adapter",
-        commands="Remove-VMNetworkAdapter",
+        commands=f"Remove-VMNetworkAdapter {REFRESH}",
         way_back="You can add a new adapter.",
         settings=(FactSubject.ADAPTER,),
         limits=row_limits.removed_adapter_limits,
-        guards=drift_guards.has_adapter_to_remove,
-        refreshes_role=True,
         loss=row_texts.loss_by_removed_adapter,
     ),
     StepRow(
@@ -232,7 +216,6 @@ ROWS = (
         settings=(FactSubject.CHECKPOINT,),
         merges=True,
         limits=row_limits.delete_limits,
-        guards=drift_guards.has_same_checkpoints,
         loss=row_texts.loss_by_delete,
         warnings=row_texts.warn_of_backup,
         leftovers="The checkpoint may be gone, although its files weren't merged.",
@@ -241,12 +224,10 @@ ROWS = (
         RealStepKind.REVERT,
         RevertVm,
         verb="Revert",
-        commands="Save-VM Stop-VM -TurnOff Restore-VMSnapshot",
+        commands=f"Save-VM Stop-VM -TurnOff Restore-VMSnapshot {REFRESH}",
         way_back=LOST_FOR_GOOD,
         reverts=True,
         limits=row_limits.apply_limits,
-        guards=drift_guards.has_same_checkpoints,
-        refreshes_role=True,
         loss=row_texts.loss_by_apply,
         warnings=row_texts.warn_of_backup,
         reminder=_START_TO_CONTINUE,
@@ -255,13 +236,11 @@ ROWS = (
         RealStepKind.APPLY_CHECKPOINT,
         ApplySnapshot,
         verb="Apply",
-        commands="Checkpoint-VM Start-Sleep Save-VM Stop-VM -TurnOff Restore-VMSnapshot",
+        commands=f"Checkpoint-VM Start-Sleep Save-VM Stop-VM -TurnOff Restore-VMSnapshot {REFRESH}",
         way_back=LOST_FOR_GOOD,
         settings=(FactSubject.CHECKPOINT_COUNT,),
         reverts=True,
         limits=row_limits.apply_limits,
-        guards=drift_guards.has_same_checkpoints,
-        refreshes_role=True,
         loss=row_texts.loss_by_apply,
         warnings=row_texts.warn_of_backup,
         reminder=_START_TO_CONTINUE,

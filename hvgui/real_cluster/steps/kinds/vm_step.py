@@ -29,10 +29,7 @@ from hvgui.exchange.recording.step_records import (
     StepFact,
     StepGoal,
 )
-from hvgui.exchange.runbook.drift_guards import has_run_for, is_left_alone_by_others, refresh_command
-from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id
-from hvgui.exchange.runbook.step_parts import role_ids
-from hvgui.exchange.runbook.vm_guards import old_setting_guards, state_is, vm_into_variable
+from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepQuestion, StepTrial
@@ -52,7 +49,6 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
 
 _NAMED_CHARACTERS = 60
-_REFRESH = "Update-ClusterVirtualMachineConfiguration"
 _JOBS_OF_SUBJECTS = {
     FactSubject.CHECKPOINT_NAME: TaskKind.SNAPSHOT,
     FactSubject.CHECKPOINT_COUNT: TaskKind.SNAPSHOT,
@@ -91,9 +87,6 @@ class StepRow:
 
     # Whether and how it's sent
     limits: Callable[[Any, Cluster, VirtualMachine], Iterable[Problem]] | None = None
-    guards: Callable[[Any, Cluster, VirtualMachine], Iterable[str]] | None = None
-    refreshes_role: bool = False
-    """Whether the cluster has to read the configuration of a clustered VM again afterward."""
 
     # What its confirmation says
     loss: TextOfRequest | None = None
@@ -116,7 +109,7 @@ class VmStep(KindOfVmStep[Any]):
         self.recorded_as = row.code
         self.request_type = row.request_type
         self.verb = row.verb
-        self.changing_commands = f"{row.commands} {_REFRESH}" if row.refreshes_role else row.commands
+        self.changing_commands = row.commands
         self.usual_way_back = row.way_back
         self.leftovers = row.leftovers
         self.reminder = row.reminder
@@ -160,29 +153,9 @@ class VmStep(KindOfVmStep[Any]):
     def standalone_step(self, request: Request, trial: StepTrial) -> RunbookStep:
         step = trial.step
         vm = self.known_vm(request, trial.before)
-        guards = [line for line in self._fresh_guards(request, trial, vm) if not _is_among(line, step.before)]
-        if guards:
-            added = RunbookStep(step.title, (), before=(vm_into_variable(trial.before, vm), *guards))
-            added = with_roles_by_id(added, role_ids(trial.before, (vm.id,)))
-            step = replace(step, before=tuple(dict.fromkeys((*step.before, *added.before))))
-        if self.row.refreshes_role and vm.highly_available:
-            step = replace(step, run=(*step.run, refresh_command(vm)))
         if self.row.warnings is not None:
             step = replace(step, remarks=(*self.row.warnings(request, trial.before, vm), *step.remarks))
         return step
-
-    def _fresh_guards(self, request: Request, trial: StepTrial, vm: VirtualMachine) -> Iterator[str]:
-        """Yield the guards that nobody has changed, since the last reading, what the step was confirmed for."""
-        if self.row.state is not None and not vm.is_failed:
-            yield from state_is(trial.before, vm.name, vm.state)
-        if self.loses_something:
-            yield from is_left_alone_by_others(vm)
-        if self.row.restarts:
-            yield has_run_for(vm, SAME_START_MS // 1000)
-        if self.row.guards is not None:
-            yield from self.row.guards(request, trial.before, vm)
-        elif self.row.refreshes_role:
-            yield from old_setting_guards(trial.before, trial.after, vm.id)
 
     def goal(self, request: Request, before: Cluster, after: Cluster) -> StepGoal:
         vm = self.known_vm(request, before)
@@ -279,10 +252,6 @@ class VmStep(KindOfVmStep[Any]):
     def keeps_error(self, sent: SentStep) -> bool:
         # A reading doesn't show all that was lost, nor which of several commands have run.
         return self.loses_something or len(changing_commands([sent.commands])) > 1
-
-
-def _is_among(guard: str, lines: Iterable[str]) -> bool:
-    return any(guard in line for line in lines)
 
 
 def _facts_of_revert(vm: VirtualMachine, before: Cluster, after: Cluster) -> Iterator[StepFact]:

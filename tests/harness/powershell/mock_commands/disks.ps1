@@ -1,12 +1,21 @@
 # Mocks for disk files, drives and controllers. See ../mock_cluster.ps1.
 # Quirk: pipedEjectDoesNothing = $true    a disc is only ejected if the command names its VM
 # Quirk: diskError = 'PermissionDenied'   why Get-VHD fails for $Real.missingFiles
+# Quirk: hasDelegation = $true            nodes may open files on shares for this account
 
 function Resolve-DiskPath([string] $Path) {
-    # On a share, the path of an existing disk is a pattern.
-    if (-not $Path.StartsWith('\\')) { return $Path }
-    if ([WildcardPattern]::ContainsWildcardCharacters($Path)) { throw "No disk matches the pattern $Path." }
-    [WildcardPattern]::Unescape($Path)
+    # The path of an existing disk is a pattern. Only on a share does a backtick escape anything.
+    $plain = $Path.Replace('[[]', '')
+    if ($Path.StartsWith('\\')) { $plain = $plain -replace '`.' }
+    if ($plain.Contains('[')) { throw "No disk matches the pattern $Path." }
+    $(if ($Path.StartsWith('\\')) { $Path -replace '`(.)', '$1' } else { $Path }).Replace('[[]', '[')
+}
+
+function Assert-ReachesShare([string] $Path, $Bound) {
+    # A node gets no account that it could pass on to a file server.
+    $isRemote = $Bound.ComputerName -or $global:RunsOn -ne 'PC'
+    if ($Path -notlike '\\*' -or -not $isRemote -or $Real.quirks.hasDelegation -or $Real.quirks.ownHost) { return }
+    throw [Management.Automation.ErrorRecord]::new([exception] "Access to $Path is denied (0x80070005).", 'AccessDenied', 'PermissionDenied', $null)
 }
 
 function Get-Slot($Bound) { "$($Bound.ControllerType) $($Bound.ControllerNumber):$($Bound.ControllerLocation)" }
@@ -64,7 +73,9 @@ $Commands += @{
     }
     'Get-VHD' = {
         $global:DiskQueries += 1
+        if ($b.ComputerName) { $null = Get-Server $b.ComputerName[0] }
         foreach ($path in @($b.Path | ForEach-Object { Resolve-DiskPath $_ })) {
+            Assert-ReachesShare $path $b
             if ($Real['missingFiles'] -contains $path) {
                 if ($b.ErrorAction -eq 'SilentlyContinue') { continue }
                 $category = if ($Real.quirks.diskError) { $Real.quirks.diskError } else { 'InvalidArgument' }

@@ -16,13 +16,19 @@ function Get-Incompatibility($Planned) {
 function Get-SettingData($Node, [string] $Class) {
     if ($Real.quirks.noSettingData) { return }
     foreach ($one in $Real.vms.Where({ $_.ComputerName -eq $Node.Name })) {
-        $id = "Microsoft:$($one.Id)".ToUpper().Replace('MICROSOFT', 'Microsoft')
-        if ($Class -eq 'Msvm_VirtualSystemSettingData') {
-            @{ InstanceID = $id; VirtualSystemIdentifier = "$($one.Id)".ToUpper(); ElementName = $one.Name; VirtualSystemType = 'Microsoft:Hyper-V:System:Realized'; ConfigurationDataRoot = $one.ConfigurationLocation }
-            continue
-        }
-        foreach ($drive in Get-DiskViews $one) {
-            @{ InstanceID = "$id\83F8638B\0\0\L"; ResourceSubType = 'Microsoft:Hyper-V:Virtual Hard Disk'; HostResource = @($drive.Path) }
+        $systems = @(@{ Id = $one.Id; Name = $one.Name; type = 'System'; drives = @(Get-DiskViews $one) })
+        $systems += $one.checkpoints.ForEach({ @{ Id = "$($one.Id)-$($_.Id)"; Name = $_.Name; type = 'Snapshot'; drives = @(Get-HeldDrives $_) } })
+        foreach ($system in $systems) {
+            $id = "Microsoft:$("$($system.Id)".ToUpper())"
+            if ($Class -eq 'Msvm_VirtualSystemSettingData') {
+                @{ InstanceID = $id; VirtualSystemIdentifier = "$($one.Id)".ToUpper(); ElementName = $system.Name
+                    VirtualSystemType = "Microsoft:Hyper-V:$($system.type):Realized"; ConfigurationDataRoot = $one.ConfigurationLocation }
+                continue
+            }
+            foreach ($drive in $system.drives.Where({ $null -eq $_.DiskNumber })) {
+                @{ InstanceID = "$id\83F8638B\0\0\L"; ResourceSubType = 'Microsoft:Hyper-V:Virtual Hard Disk'; HostResource = @($drive.Path)
+                    PersistentReservationsSupported = [bool] $drive.SupportPersistentReservations }
+            }
         }
     }
 }

@@ -3,11 +3,13 @@
 # Quirk: refusesCancel = $true   their jobs can't be canceled
 # Quirk: keepsRole = $true       Move-VMStorage only warns that it can't refresh the role
 # Quirk: crashesInMove = $true   the node crashes during the copy, which stays behind
+# Quirk: moveSeconds = 80000    how long Move-VMStorage takes
+# Quirk: volumeOffset = ':16777216'  what follows the IDs of the volumes that a role depends on
 # $Real.staleRoles has the paths that a role still expects, by the ID of its VM.
 
 function Get-StorageJobs([string] $Node) {
     foreach ($move in @($Real.quirks.storageMoves).Where({ $_.node -eq $Node })) {
-        @{ JobType = 307; JobState = $(if ($move.isCanceled) { 8 } else { 4 }); VirtualSystemName = "$($move.vm)".ToUpper(); of = $move }
+        @{ JobType = 307; JobState = $(if ($move.isCanceled) { 8 } else { 4 }); VirtualSystemName = "$($move.vm)".ToUpper(); PercentComplete = $move.percent; of = $move }
     }
 }
 
@@ -30,7 +32,7 @@ function Get-ConfigurationResource($Role) {
     @{
         Name = "Konfiguration von $($Role.Name)"; State = 'Online'; OwnerGroup = $Role; OwnerNode = $Role.OwnerNode; role = $Role
         ResourceType = if ($Real.quirks.deserialized) { $type } else { [ResourceType] @{ Name = $type } }
-        parameters = @{ VmStoreRootPath = $paths[0]; DependsOnSharedVolumes = @($volumes | ForEach-Object { "$($_.Id)" }) }
+        parameters = @{ VmStoreRootPath = $paths[0]; DependsOnSharedVolumes = @($volumes | ForEach-Object { "$($_.Id)$($Real.quirks.volumeOffset)" }) }
     }
 }
 
@@ -71,6 +73,7 @@ $Commands += @{
             $vm.SmartPagingFilePath = if ($b.SmartPagingFilePath) { $b.SmartPagingFilePath } else { $view.SmartPagingFilePath }
             if ($b.VirtualMachinePath) { $vm.ConfigurationLocation = $b.VirtualMachinePath }
         }
+        $Real.seconds += $Real.quirks.moveSeconds
         Complete-StorageMove $vm
     }
     'Invoke-CimMethod' = {
