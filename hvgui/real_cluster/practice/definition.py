@@ -57,7 +57,7 @@ _VMS = (
     VmTable("TEST", "test server", "HV01", "4 GB", 2, "Volume1", dynamic_maximum="8 GB", priority="medium", count=4),
     VmTable("TEST05", "test server", "HV02", "4 GB", 2, "Volume2", state=VmState.OFF),
 )
-_DEFINITION = SampleDefinition(
+DEFINITION = SampleDefinition(
     title="Practice cluster",
     description="",
     order=0,
@@ -80,9 +80,9 @@ _DEFINITION = SampleDefinition(
 )
 
 
-def practice_record(second_of_day: float = MORNING_SECONDS) -> ClusterRecord:
+def practice_record(second_of_day: float = MORNING_SECONDS, definition: SampleDefinition = DEFINITION) -> ClusterRecord:
     """Return the practice cluster for a simulation that begins at this time of day."""
-    record = with_base_image(build_sample(_DEFINITION, PRACTICE_SEED), lambda vm: vm.name == _VM_ON_IMAGE)
+    record = with_base_image(build_sample(definition, PRACTICE_SEED), lambda vm: vm.name == _VM_ON_IMAGE)
     usual = record.profile.timings
     timings = replace(
         usual,
@@ -94,7 +94,8 @@ def practice_record(second_of_day: float = MORNING_SECONDS) -> ClusterRecord:
     vms = tuple(_practice_vm(vm, second_of_day) for vm in record.vms)
     migration = replace(record.migration, simultaneous=_MIGRATIONS_AT_ONCE)
     nodes = tuple(replace(node, live_migrations=_MIGRATIONS_AT_ONCE) for node in record.nodes)
-    volumes = tuple(replace(volume, file_system=FileSystem.NTFS) for volume in record.volumes)
+    file_system = FileSystem.REFS if record.pool.exists else FileSystem.NTFS
+    volumes = tuple(replace(volume, file_system=file_system) for volume in record.volumes)
     profile = replace(record.profile, timings=timings)
     return replace(record, profile=profile, migration=migration, nodes=nodes, volumes=volumes, vms=vms)
 

@@ -15,7 +15,8 @@ from hvgui.exchange.recording.source import ConnectionTrouble, ReadingOrigin, So
 from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
 from hvgui.lab.messages.errors import fail_future, resolve_future
 from hvgui.real_cluster.practice.definition import PRACTICE_NAME, PRACTICE_SEED, practice_record
-from hvgui.real_cluster.practice.scripted_activity import PracticeProgram
+from hvgui.real_cluster.practice.imperfect import IMPERFECT_NAME, imperfect_record
+from hvgui.real_cluster.practice.scripted_activity import ImperfectProgram, PracticeProgram
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.core.request import Request
 
@@ -32,10 +33,12 @@ _log = logging.getLogger(__name__)
 class PracticeSource:
     """A `ReadingSource` that simulates the practice cluster on a thread of its own."""
 
-    def __init__(self, clock_ms: Callable[[], int] | None = None) -> None:
+    def __init__(self, clock_ms: Callable[[], int] | None = None, *, is_imperfect: bool = False) -> None:
+        self._is_imperfect = is_imperfect
         # The simulation catches up with a smaller jump, so its durations stay true.
         self._clock_ms = clock_ms or SteadyClock(tolerance_ms=round(1000 * _CAUGHT_UP_SECONDS))
-        self._origin = ReadingOrigin(PRACTICE_NAME, True, computer_offset_minutes(self._clock_ms()))
+        name = IMPERFECT_NAME if is_imperfect else PRACTICE_NAME
+        self._origin = ReadingOrigin(name, True, computer_offset_minutes(self._clock_ms()))
         self._running: tuple[SimulatedCluster, PracticeProgram] | None = None
         self._read_fully_ms = 0
         self._wants_full = True
@@ -104,16 +107,18 @@ class PracticeSource:
 
     def _begin(self, now_ms: int) -> tuple[SimulatedCluster, PracticeProgram]:
         offset_minutes = self._origin.utc_offset_minutes
-        record = practice_record((now_ms // 1000 + 60 * offset_minutes) % 86_400)
+        second_of_day = (now_ms // 1000 + 60 * offset_minutes) % 86_400
+        record = imperfect_record(second_of_day) if self._is_imperfect else practice_record(second_of_day)
         simulated = SimulatedCluster(record, PRACTICE_SEED, now_ms, offset_minutes)
-        return simulated, PracticeProgram(simulated, PRACTICE_SEED)
+        program = ImperfectProgram if self._is_imperfect else PracticeProgram
+        return simulated, program(simulated, PRACTICE_SEED)
 
     def _apply_requests(self, simulated: SimulatedCluster) -> None:
         while not self._requests.empty():
             request_for, outcome = self._requests.get()
             if not outcome.cancelled():
                 try:
-                    resolve_future(outcome, simulated.apply(request_for(simulated.world.cluster)))
+                    resolve_future(outcome, simulated.apply(request_for(simulated.as_script_finds_it())))
                 except Exception as error:  # noqa: BLE001 - the caller gets it
                     fail_future(outcome, error)
 

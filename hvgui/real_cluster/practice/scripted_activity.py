@@ -20,10 +20,12 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, in_seconds
 from hvgui.engine.run import is_quiet
 from hvgui.exchange.building.cluster_builder import random_guid
+from hvgui.real_cluster.practice.imperfect import LARGE_VM
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
@@ -50,6 +52,9 @@ Episode = Iterator[float]
 
 class PracticeProgram:
     """Lets the time of a simulated cluster pass, and makes things happen meanwhile."""
+
+    _backup_seconds = 70.0
+    _silence_seconds = 60.0
 
     def __init__(self, simulated: SimulatedCluster, seed: int) -> None:
         self._simulated = simulated
@@ -104,7 +109,7 @@ class PracticeProgram:
         self._simulated.backed_up_vms.add(vm.id)
         yield from self._until_idle(vm.id)
         busy = replace(vm.load, disk_iops=LoadCurve(level=2500.0, noise=0.15), disk_bytes_per_io=65_536.0)
-        yield from self._with_load(vm, busy, 70.0)
+        yield from self._with_load(vm, busy, self._backup_seconds)
         snapshots = self._cluster.vms[vm.id].snapshots if vm.id in self._cluster.vms else ()
         for snapshot in snapshots:
             if snapshot.name == _BACKUP_NAME:
@@ -126,7 +131,7 @@ class PracticeProgram:
         node = self._random_node()
         if node is not None:
             self._simulated.silence(node.name)
-            yield 60.0
+            yield self._silence_seconds
             self._simulated.answer_again(node.name)
 
     def _add_disk(self) -> Episode:
@@ -226,6 +231,22 @@ class PracticeProgram:
 
     def _vms_on(self, node: NodeId) -> list[VirtualMachine]:
         return [self._cluster.vms[vm] for vm in sorted(self._cluster.vms_on(node))]
+
+
+class ImperfectProgram(PracticeProgram):
+    """On the imperfect cluster, a move lasts for hours, and backups and silences last for minutes."""
+
+    _backup_seconds = 420.0
+    _silence_seconds = 240.0
+
+    def _rounds(self) -> Episode:
+        large = next(vm for vm in self._cluster.vms.values() if vm.name == LARGE_VM)
+        self._try(MoveStorage(large.id, max(self._cluster.volumes)))
+        yield _FIRST_PAUSE_SECONDS
+        while True:
+            for episode in (self._back_up, self._silence, self._migrate):
+                yield from episode()
+                yield _PAUSE_SECONDS
 
 
 def _exported(model: VirtualMachine, guid: str) -> VirtualMachine:

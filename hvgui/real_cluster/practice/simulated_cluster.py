@@ -10,6 +10,7 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.nodes import Node, NodeState
@@ -24,7 +25,7 @@ from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.inventory.format.powershell_json import Value
-from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.exchange.inventory.writing import inventory_of, written_checkpoint_id
 from hvgui.exchange.recording.live_readings import (
     DiskLoad,
     FullReading,
@@ -206,6 +207,18 @@ class SimulatedCluster:
             inventory[section] = _without_nodes(inventory[section], silent)
         inventory["samples"] = [self._sample_table(node) for node in sorted(answering)]
         return FullReading(self.now_ms, msgspec.json.encode(inventory))
+
+    def as_script_finds_it(self) -> Cluster:
+        """Return the present cluster with what only Windows knows of it: backups, silences and IDs."""
+        cluster = self.world.cluster.fork()
+        cluster.collected = self._moment(self.world.now_ns).isoformat()
+        for vm in map(self._as_listed, self.world.cluster.vms.values()):
+            checkpoints = tuple(replace(taken, guid=written_checkpoint_id(vm, taken)) for taken in vm.snapshots)
+            cluster.put(replace(vm, snapshots=checkpoints, reported=replace(vm.reported, are_vlans_read=True)))
+        for node in self.world.cluster.nodes.values():
+            if node.name in self._silenced:
+                cluster.put(replace(node, unanswered_since_ns=self.world.now_ns))
+        return cluster
 
     def _moment(self, time_ns: int) -> datetime:
         zone = timezone(timedelta(minutes=self.utc_offset_minutes))

@@ -14,6 +14,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.engine.saving import saved_world
+from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.definition import practice_record
@@ -88,6 +89,18 @@ def _saved_moment(record: ClusterRecord, second: int) -> bytes:
     return state
 
 
+def apply_at_once(simulated: SimulatedCluster, applied: list, request_for) -> Future:
+    """Replace `PracticeSource.apply`. `applied` gets each request that its guards have let through."""
+    outcome = Future()
+    try:
+        applied.append(request_for(simulated.as_script_finds_it()))
+    except LabError as refusal:
+        outcome.set_exception(refusal)
+    else:
+        outcome.set_result(simulated.apply(applied[-1]))
+    return outcome
+
+
 class CarriedCluster:
     """`applied` has the requests that have reached the simulation through the practice cluster's sender."""
 
@@ -101,10 +114,7 @@ class CarriedCluster:
         self.session.connected.result(0)
 
     def _apply(self, request_for):
-        self.applied.append(request_for(self.simulated.world.cluster))
-        outcome = Future()
-        outcome.set_result(self.simulated.apply(self.applied[-1]))
-        return outcome
+        return apply_at_once(self.simulated, self.applied, request_for)
 
     @property
     def cluster(self) -> Cluster:
@@ -115,9 +125,9 @@ class CarriedCluster:
             self.source.read(seconds)
             self.session.work()
 
-    def prepare(self, request, values=VALUES, selected_vms=()):
+    def prepare(self, request, values=VALUES, selected_vms=(), accepted_keys=()):
         """Return the proposal, or raise the reason."""
-        answer = self.gate.prepare(request, values, selected_vms)
+        answer = self.gate.prepare(request, values, selected_vms, accepted_keys=accepted_keys)
         self.session.work()
         if not answer.done():
             self.read(seconds=1)

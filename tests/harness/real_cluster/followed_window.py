@@ -27,6 +27,7 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.senders import PracticeSender, StepSender
 from hvgui.requests.core.request import Request
+from tests.harness.real_cluster.carried_cluster import apply_at_once
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.window.lockstep import LockstepBot
 
@@ -65,10 +66,7 @@ class FollowedWindow:
         self.read(0)
 
     def _apply(self, request_for: Callable[[Cluster], Request]) -> Future[Outcome]:
-        self.applied.append(request_for(self.simulated.world.cluster))
-        outcome: Future[Outcome] = Future()
-        outcome.set_result(self.simulated.apply(self.applied[-1]))
-        return outcome
+        return apply_at_once(self.simulated, self.applied, request_for)
 
     def read(self, seconds: float = 5, *, every: float = 5) -> None:
         """Let time pass with a reading every few seconds, and wait until the window shows the last one and

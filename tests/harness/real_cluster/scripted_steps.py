@@ -117,7 +117,7 @@ class RealStepScript:
         for vm, state in zip(cluster.vms.values(), before["vms"], strict=True):
             state["isMoving"] = vm.task is not None and cluster.tasks[vm.task].kind is TaskKind.LIVE_MIGRATION
         if isinstance(meant, ImportVm):
-            _add_export(before, proposal.script, cluster, meant)
+            add_export(before, proposal.script, cluster, meant)
         quirks = {"freeMegabytes": min(cluster.free_bytes().values()) >> 20} | self.quirks
         quirks |= {} if stop is None else {"interruptAt" if stop.is_killed else "cutAt": stop.changes}
         self._mocks.begin(before, proposal.script, cluster.profile.name, **quirks)
@@ -130,7 +130,7 @@ class RealStepScript:
         return Ran(ran.said + "\n", list(_requests_between(before, after, cluster, meant)))
 
 
-def _add_export(state: State, script: str, cluster: Cluster, request: ImportVm) -> None:
+def add_export(state: State, script: str, cluster: Cluster, request: ImportVm) -> None:
     """Put an export into the folder that the script names."""
     literal = re.search(r"(?m)^ *\$ExportFolder = '(.*)'$", script)
     assert literal is not None

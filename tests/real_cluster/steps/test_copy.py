@@ -10,13 +10,13 @@ from hvgui.cluster.records.vm_settings import StartAction
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import StepCause
+from hvgui.exchange.runbook.space_guards import LEAVES_TOO_LITTLE
 from hvgui.exchange.runbook.steps import step_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.real_cluster.steps.allowed import objections, objections_to_step
 from hvgui.real_cluster.steps.evidence import StepEvidence
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
-from hvgui.real_cluster.steps.kinds.copying import LEAVES_TOO_LITTLE
 from hvgui.real_cluster.steps.step_process import ScriptEnd, script_result
 from hvgui.requests.checks.vms.import_checks import peak_bytes
 from hvgui.requests.migration.live_migration import LiveMigrate

@@ -489,4 +489,4 @@ def test_start_that_ruins_another_vm_needs_the_second_box(tmp_path):
         proposal = carried.prepare(StartVm(ids[gold.name]))
     assert kid.name in proposal.loss
     assert proposal.way_back == "What is lost can't be brought back."
-    assert f"-Accepted '{kid.guid}'".lower() in proposal.script.lower()
+    assert f"$acceptedObstacles = @('ruined-vm|{kid.guid}')".lower() in proposal.script.lower()

@@ -68,13 +68,18 @@ class ConnectPage(AnswerPage):
         self.name.editTextChanged.connect(self.changed)
         self.practice = link_button(tr("Try the practice cluster instead"), "practice", self._practice)
         self.practice.setToolTip(tr("It's simulated, and needs neither Windows nor PowerShell."))
+        try_imperfect = partial(self._practice, is_imperfect=True)
+        self.imperfect = link_button(tr("Try a large, imperfect one"), "imperfect practice", try_imperfect)
+        self.imperfect.setToolTip(
+            tr("400 simulated VMs, with a failing drive, lost disks and a move of hours.")
+        )
         self.check_practice = link_button(tr("Check the practice cluster"), "check practice", self._open_practice_check)
         self.check_practice.setToolTip(tr("Shows what a check of the connection looks like."))
         self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)
         self.changed.connect(self._update_check)
         self._update_check()
         self.form.addRow(tr("&Cluster or host"), self.name)
-        for index, button in enumerate((self.check, self.practice, self.check_practice), start=1):
+        for index, button in enumerate((self.check, self.practice, self.imperfect, self.check_practice), start=1):
             add_layout(self.column, hbox(button, spring()), index=index)
         tag = (Label(tr("Preview"), self, role="new"), 0, Qt.AlignmentFlag.AlignTop)
         add_layout(self.column, hbox(tag, (WrappedLabel(preview, self, tone=Ink.MUTED), 1), spacing=8))
@@ -123,9 +128,9 @@ class ConnectPage(AnswerPage):
         for window in self.findChildren(ConnectionCheckWindow):
             window.reject()
 
-    def _practice(self) -> None:
+    def _practice(self, *, is_imperfect: bool = False) -> None:
         self.window().close()
-        self._begin(WhatToOpen(is_practice=True))
+        self._begin(WhatToOpen(is_practice=True, is_imperfect=is_imperfect))
 
 
 def _check(cluster: str, on_progress: OnProgress) -> ConnectionReport:

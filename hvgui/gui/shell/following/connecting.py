@@ -31,11 +31,11 @@ def follow_cluster(cluster: str, report: Callable[[object], None]) -> Connection
     return _follow(PowerShellSource(cluster), PowerShellSender(cluster), report)
 
 
-def follow_practice_cluster(report: Callable[[object], None]) -> Connection:
+def follow_practice_cluster(report: Callable[[object], None], *, is_imperfect: bool = False) -> Connection:
     """Return the practice cluster after its first polls."""
     from hvgui.real_cluster.practice.practice import PracticeSource  # noqa: PLC0415  only for this one
 
-    source = PracticeSource()
+    source = PracticeSource(is_imperfect=is_imperfect)
     session, gate = _follow(source, PracticeSender(source.apply), report)
     with contextlib.suppress(LabError):  # The gate then refuses steps, and says why.
         if session.past.steps():
@@ -55,7 +55,9 @@ def recording_path(origin: ReadingOrigin) -> Path:
     with contextlib.suppress(OSError):  # The band then says why nothing is recorded.
         folder.mkdir(parents=True, exist_ok=True)
     name = re.sub(r"[^\w.-]", "_", origin.cluster.upper()).strip(".")[:80]
-    return folder / f"{'Practice cluster' if origin.is_practice else name}{RECORDING_SUFFIX}"
+    if origin.is_practice:
+        name = f"Practice cluster {name}".removesuffix(" PRACTICE")
+    return folder / f"{name}{RECORDING_SUFFIX}"
 
 
 def _follow(source: ReadingSource, sender: StepSender, report: Callable[[object], None]) -> Connection:
