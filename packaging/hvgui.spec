@@ -31,7 +31,9 @@ analysis = Analysis(
         *collect_submodules("tzdata"),  # zoneinfo imports it by name.
         *collect_submodules("chardet"),
         *contents.compiled_helpers("chardet"),
+        *collect_submodules("apprise", lambda name: name != "apprise.cli"),
     ],
+    module_collection_mode=contents.MODULES_ALSO_AS_FILES,
     runtime_hooks=[os.path.join(SPECPATH, "without_opengl.py")],
     excludes=list(contents.EXCLUDED_MODULES),
     optimize=0,  # docstrings are used: pydoc of the scenario, numpy's own

@@ -31,8 +31,9 @@ exit codes:
   1    a negative result: a request failed or was refused; a validation test, an import or the smoke test failed; a lab
        that was verified doesn't match its replay; a disk that was checked is damaged; files to import have problems; a
        maintenance plan isn't known to work and to fit; 'follow' ended while the cluster wasn't answering or being
-       recorded, or its --check failed; 'collect' could read no node; or, with --strict, a request was canceled or is
-       unfinished, data is missing, a measurement is outside its tolerance, or a critical finding isn't accepted
+       recorded, or its --check failed; 'collect' or 'report' could read no node; a report or an alert wasn't
+       delivered; or, with --strict, a request was canceled or is unfinished, data is missing, a measurement is outside
+       its tolerance, or a critical finding isn't accepted
   2    invalid input: a file that can't be read or isn't valid, a wrong argument, or no display for the window;
        a sentence on standard error explains the problem, and no files are written
   130  interrupted with Ctrl+C

@@ -10,6 +10,10 @@ HIDDEN_IMPORTS = ("pyqtgraph", "PySide6.QtSvg")
 """Imported by name when the first graph is shown: pyqtgraph by hvgui, the others by pyqtgraph."""
 
 
+MODULES_ALSO_AS_FILES = {"apprise": "pyz+py"}
+"""Apprise finds its services by listing their folder."""
+
+
 def own_modules() -> tuple[str, ...]:
     """Return all modules of hvgui. Commands and dialogs are imported by name, which PyInstaller doesn't follow."""
     top = Path(__file__).resolve().parents[2]
@@ -31,14 +35,16 @@ EXCLUDED_MODULES = (
     "pyqtgraph.canvas", "pyqtgraph.dockarea",
     # rich's dependencies for syntax highlighting, which hvgui doesn't use.
     "pygments", "markdown_it", "mdurl", "rich.markdown", "rich.syntax", "rich.traceback",
+    # What Apprise only needs for its own command, its settings and Markdown. chardet takes the place of the last.
+    "click", "yaml", "markdown", "apprise.cli", "charset_normalizer",
     # Development tools.
     "pytest", "_pytest", "hypothesis", "mypy", "ruff", "setuptools", "pip", "wheel", "pkg_resources", "PyInstaller",
     "numpy.f2py", "numpy.distutils", "numpy.testing", "numpy._core.tests", "distutils",
     # Parts of the standard library that hvgui doesn't use.
     "tkinter", "_tkinter", "turtle", "idlelib", "lib2to3", "ensurepip", "venv", "test", "curses", "readline",
-    "xmlrpc", "pydoc_data", "ssl", "_ssl", "_hashlib", "_uuid", "bz2", "_bz2", "lzma", "_lzma",
+    "xmlrpc", "pydoc_data", "_uuid", "bz2", "_bz2", "lzma", "_lzma",
     "_codecs_hk", "_codecs_iso2022",
-    "ftplib", "imaplib", "smtplib", "poplib", "telnetlib", "nntplib", "audioop",
+    "ftplib", "imaplib", "poplib", "telnetlib", "nntplib", "audioop",
 )  # fmt: skip
 """Left out of the analysis, with whatever only they import."""
 

@@ -11,7 +11,10 @@ from dev_setup.console import ROOT
 
 from installers import project
 
-_COMMON_LICENCES = {"lgpl-3.txt": "LGPL-3", "tzdata.txt": "Apache-2.0"}
+_COMMON_LICENCES = {
+    "lgpl-3.txt": "LGPL-3",
+    **dict.fromkeys(("tzdata.txt", "requests.txt", "openssl.txt"), "Apache-2.0"),
+}
 _GPL = re.compile(r" *GNU GENERAL PUBLIC LICENSE\n.*END OF TERMS AND CONDITIONS", re.DOTALL)
 FOLDER = ROOT / "resources" / "licences"
 

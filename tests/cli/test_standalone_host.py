@@ -30,7 +30,7 @@ CLUSTER_WORDS = re.compile(r"quorum|witness|\bN-1\b|drain|fails? over|failover|o
 HOSTS: dict[str, Callable[[], Json]] = {"server": server, "half read": lambda: half_read(server()), "desktop": desktop}
 
 NEED_A_CLUSTER = ("validate", "whatif", "balance", "maintenance")
-READ_NO_LAB = ("compare-measured", "new", "vhd", "collect", "follow")
+READ_NO_LAB = ("compare-measured", "new", "vhd", "collect", "follow", "report")
 """The last two have tests of their own, with mocks for Windows."""
 # Each command finds what the earlier ones have left.
 SESSION = (

@@ -38,8 +38,7 @@ CANT_RUN = {
     "hvgui follow localhost": "needs a real Hyper-V",
     "hvgui runbook --compare ": "needs the transcript of a real night",
     "powershell -ExecutionPolicy Bypass -File ": "needs a real cluster",
-    "Set-Location $PSScriptRoot\n$hvgui = ": "needs a real cluster and a mail server",
-    "$action = New-ScheduledTaskAction ": "needs the Task Scheduler of Windows",
+    "hvgui report OFFICE ": "needs a real cluster",
 }
 """How such an example begins, and why. Its syntax and hvgui's options in it are still checked."""
 PRINTS = {

@@ -21,8 +21,6 @@ from hvgui.cli.terminal import (
     progress,
 )
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.values.units import parse_duration
 from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 from hvgui.exchange.files.permissions import Privacy
@@ -39,6 +37,7 @@ from hvgui.exchange.inventory.collector import (
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.errors import RecordingError
+from hvgui.lab.daily.morning import has_read_a_node
 from hvgui.lab.importing.inventory import import_inventory
 
 _SHARED_NAME = "anonymized"
@@ -151,14 +150,10 @@ def run_collect(options: argparse.Namespace) -> int:
     print_line(f"The inventory was saved as {path}.")
     if options.anonymize:
         print_line(f"The original names are in {options.key or default_key_path(path)}. Don't share this file.")
-    if options.cluster and not _has_read_a_node(Cluster(imported.record)):
+    if options.cluster and not has_read_a_node(Cluster(imported.record)):
         print_error("No node could be read, so the inventory only has what the cluster says of its roles.")
         return FAILURE
     return SUCCESS
-
-
-def _has_read_a_node(cluster: Cluster) -> bool:
-    return any(gap_of(cluster, Topic.NODE, node) is None for node in cluster.nodes.values())
 
 
 def _anonymize_recording(options: argparse.Namespace) -> int:

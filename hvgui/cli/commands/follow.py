@@ -11,10 +11,11 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import wait
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from hvgui.cli.sending import add_sending_arguments, read_recipients, read_risks
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -30,6 +31,8 @@ from hvgui.cli.terminal import (
 
 if TYPE_CHECKING:
     from hvgui.exchange.recording.source import ReadingSource
+    from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+    from hvgui.real_cluster.following.alerts import Alerts
     from hvgui.real_cluster.following.follower import Update
 
 RECORDING_SUFFIX = ".hvrec"
@@ -48,7 +51,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
             """\
             examples:
               hvgui follow --practice --seconds 90
-              hvgui follow OFFICE --record office.hvrec
+              hvgui follow OFFICE --record office.hvrec --notify addresses.txt
               hvgui follow OFFICE --check
             It reconnects by itself, and reports trouble on standard error. Ctrl+C and SIGTERM keep the recording.
 
@@ -73,6 +76,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
     add("cluster", nargs="?", metavar="CLUSTER", help="the cluster, a node or a host; localhost is this computer")
     add("--practice", action="store_true", help="follow the simulated practice cluster instead")
     add("--record", type=Path, metavar="FILE.hvrec", help="record to this file; an existing recording is continued")
+    add_sending_arguments(parser, "alerts")
     add("--seconds", type=float, metavar="N", help="stop so long after the first poll (default: at Ctrl+C)")
     add("--json", action="store_true", help="print each poll as a line of JSON, instead of events as text")
     add("--check", action="store_true", help="only check the connection: send each query once, and list the results")
@@ -94,14 +98,29 @@ def run_follow(options: argparse.Namespace) -> int:
     if options.seconds is not None and not 0 <= options.seconds < math.inf:
         raise BadInputError(f"--seconds {options.seconds:g} isn't a length of time. Enter 0 or more.")
     if options.record is not None:
-        _check_recording(options.record)
+        check_recording(options.record)
+    if options.risks is not None and options.notify is None:
+        raise BadInputError("--risks only applies to alerts. Add --notify, or leave it out.")
     with _deferred_signals() as signals:
-        with closing(_Following(_source(options.cluster), options.record, as_json=options.json)) as following:
+        with closing(_Following(source_of(options.cluster), options.record, as_json=options.json)) as following:
+            if options.notify is not None:
+                following.send_alerts(options.notify, options.risks, _alerted_path(options))
             following.run(math.inf if options.seconds is None else options.seconds, signals)
         return INTERRUPTED if signal.SIGINT in signals else following.exit_code()
 
 
+def _alerted_path(options: argparse.Namespace) -> Path:
+    """Return the file that keeps what was sent: beside the recording, or else beside the addresses."""
+    from hvgui.cluster.values.names import as_file_name
+
+    if options.record is not None:
+        return Path(f"{options.record}-alerted")
+    return Path(f"{options.notify}-{as_file_name(options.cluster or 'Practice cluster').casefold()}-alerted")
+
+
 def _check_connection(options: argparse.Namespace) -> int:
+    if options.notify is not None or options.risks is not None:
+        raise BadInputError("--check sends no alerts. Leave out --notify and --risks.")
     if options.record is not None or options.seconds is not None:
         raise BadInputError("--check sends each query once and records nothing. Leave out --record and --seconds.")
     from hvgui.cli.commands.follow_check import run_check
@@ -109,8 +128,8 @@ def _check_connection(options: argparse.Namespace) -> int:
     return run_check(options.cluster, as_json=options.json, is_anonymized=options.anonymize, failure=options.fail)
 
 
-def _check_recording(path: Path) -> None:
-    # The first reading can take minutes, so the most common mistakes are found before it.
+def check_recording(path: Path) -> None:
+    """Find the most common mistakes before the first reading, which can take minutes. Raises BadInputError."""
     from hvgui.cli.files import check_output
 
     if path.suffix.lower() != RECORDING_SUFFIX:
@@ -118,7 +137,8 @@ def _check_recording(path: Path) -> None:
     check_output(path, overwrite=True)
 
 
-def _source(cluster: str | None) -> ReadingSource:
+def source_of(cluster: str | None) -> ReadingSource:
+    """Return the source of a real cluster, or without a name the practice cluster. Raises BadInputError."""
     if cluster is None:
         from hvgui.real_cluster.practice.practice import PracticeSource
 
@@ -177,6 +197,29 @@ class _Following:
         self._troubles: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._session = FollowedSession(source, recording, listener=self._on_update)
         self._session.board.on_trouble = self._troubles.put
+        self._alerts: Alerts | None = None
+        self._outbox: AlertOutbox | None = None
+        self._closing = ExitStack()
+
+    def send_alerts(self, addresses: Path, risks_lab: Path | None, alerted: Path) -> None:
+        """Have alerts sent from `run` on. `alerted` keeps what was sent. Raises BadInputError."""
+        from hvgui.exchange.files.file_lock import FileLock
+        from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+        from hvgui.real_cluster.following.alerts import Alerts
+
+        recipients = read_recipients(addresses)
+        risks = read_risks(risks_lab)
+        lock = FileLock.taken(Path(f"{alerted}-lock"))
+        if lock is None:
+            raise BadInputError(
+                f"Can't keep the alerts in {alerted}. Stop any other hvgui that sends them, and check that its folder "
+                "can be written."
+            )
+        self._closing.callback(lock.release)
+        self._outbox = AlertOutbox(alerted, recipients, self._troubles.put)
+        self._alerts = Alerts(self._session, self._outbox, risks)
+        self._outbox.start()
+        self._closing.callback(self._outbox.close)
 
     def run(self, seconds: float, signals: list[int]) -> None:
         """Connect, and print until `seconds` after the first reading, or until `signals` has an entry."""
@@ -204,15 +247,21 @@ class _Following:
                 text = status.trouble or status.progress_text or status.cluster
                 bar.reached(status.progress_fraction or 0.0, 1.0, text)
         if connected.done() and (error := connected.exception()) is not None:
+            self._session.close()
+            if self._alerts is not None:
+                self._alerts.note_failure(str(error))
             raise BadInputError(str(error))
 
     def close(self) -> None:
-        """Stop following, and close the recording."""
+        """Stop following, close the recording, and deliver the alerts that are left."""
         self._session.close()
+        self._closing.close()
 
     def exit_code(self) -> int:
         """Return SUCCESS if the cluster was answering at the end and the recording, if any, is usable. Else FAILURE."""
         status = self._session.following
+        if self._outbox is not None and self._outbox.has_waiting:
+            return FAILURE
         if status.recording is not None and self._is_partial and status.why_settings_unread:
             return FAILURE
         if status.is_connected and not status.why_not_recording:

@@ -1,7 +1,8 @@
 """Keeps a recording bounded: a week in detail, a year condensed, and never more than a limit of size.
 
 The condensed part has the loads by the hour, everything that has happened, and a light and a full reading of each day.
-Age is counted in recorded time, because a long pause can't be told from a clock that is wrong.
+Age is counted in recorded time, because a long pause can't be told from a clock that is wrong. A short visit, such as
+that of a daily report, stands for the day after it.
 """
 
 from __future__ import annotations
@@ -37,10 +38,19 @@ def condense(connection: sqlite3.Connection, now_ms: int, before_ms: int, long_g
 def _recorded_time_before(time_ms: int, recorded_ms: int, long_gaps: Sequence[tuple[int, int]]) -> int:
     """Return the moment that is `recorded_ms` before `time_ms`, not counting long gaps."""
     earlier_ms = time_ms - recorded_ms
-    for from_ms, to_ms in reversed(long_gaps):
+    for from_ms, to_ms in reversed(_uncounted_spans(long_gaps)):
         if earlier_ms < to_ms <= time_ms:
             earlier_ms -= to_ms - from_ms
     return earlier_ms
+
+
+def _uncounted_spans(long_gaps: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Return the gaps without the day that follows each short visit."""
+    spans = list(long_gaps[:1])
+    for (_, came_ms), (left_ms, to_ms) in pairwise(long_gaps):
+        is_short_visit = left_ms - came_ms <= LONG_GAP_MS
+        spans.append((min(left_ms + DAY_MS, to_ms) if is_short_visit else left_ms, to_ms))
+    return spans
 
 
 def is_too_large(connection: sqlite3.Connection, max_bytes: int) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import os
 import sqlite3
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -14,7 +13,6 @@ from hvgui.cluster.values.units import MIB
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.files.file_status import real_path
 from hvgui.exchange.files.permissions import create_private
-from hvgui.exchange.files.replacing import is_write_protected
 from hvgui.exchange.files.sqlite_files import is_busy
 from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.condensing import LONG_GAP_MS, MAX_BYTES, condense, is_too_large, make_room
@@ -25,6 +23,7 @@ from hvgui.exchange.recording.file_choice import described, other_cluster_in
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.inventories import InventoryWriter
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
+from hvgui.exchange.recording.locks import writer_lock
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.redundant_rows import insert_with_spare
 from hvgui.exchange.recording.rewriting import rewrite
@@ -94,7 +93,7 @@ class RecordingWriter:
     ) -> Self:
         """Create a recording, or continue one of the same cluster. Raises RecordingError."""
         with contextlib.ExitStack() as on_failure:
-            lock = _acquire_lock(path)
+            lock = writer_lock(path)
             on_failure.callback(lock.release)
             try:
                 create_private(real_path(path))
@@ -277,24 +276,6 @@ class RecordingWriter:
         finally:
             if self._connection.in_transaction:
                 self._connection.execute("ROLLBACK")
-
-
-def _acquire_lock(path: Path) -> FileLock:
-    real = real_path(path)
-    lock_path = real.with_name(f"{real.name}-lock") if real.name else real
-    if os.path.isdir(real):  # noqa: PTH112  it never raises
-        reason = "it's a folder. Enter the name of a file"
-    elif is_write_protected(real):
-        reason = "it's write-protected. Use another file"
-    elif (lock := FileLock.guarding(real, lock_path)) is not None:
-        return lock
-    elif os.path.lexists(lock_path):
-        reason = "another hvgui is recording to it. Stop that one, or use another file"
-    elif not os.path.isdir(real.parent):  # noqa: PTH112  it never raises
-        reason = "its folder doesn't exist. Create it, or use another folder"
-    else:
-        reason = "no file with that name can be created in its folder. Use another name or folder"
-    raise RecordingError(f"Can't record to {path} because {reason}.")
 
 
 def _prepare(path: Path, origin: ReadingOrigin, identity: ClusterIdentity | None) -> str:

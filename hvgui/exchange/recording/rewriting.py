@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+import sqlite3
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
@@ -14,12 +15,14 @@ from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.files.file_status import real_path
 from hvgui.exchange.files.permissions import Privacy, copy_permissions
 from hvgui.exchange.files.replacing import any_file
+from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.redundant_rows import insert_with_spare
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import NO_LIMIT, VERSION, Row, RowKind, connect, create_tables, encoded
 
 _NOT_COPIED = (RowKind.ORIGIN, RowKind.CLOCK, RowKind.GAP, RowKind.SPARE)
+_COPY_BUSY_SECONDS = 10.0
 
 
 def write_recording(path: Path, rows: Iterable[Row]) -> None:
@@ -31,6 +34,18 @@ def write_recording(path: Path, rows: Iterable[Row]) -> None:
         for row in rows:
             insert_with_spare(connection, row)
         connection.execute("COMMIT")
+
+
+def copy_recording(path: Path, copy: Path) -> None:
+    """Copy a recording that may be written meanwhile, into a private folder. Raises RecordingError."""
+    try:
+        with (
+            contextlib.closing(connect(path, may_create=False, busy_seconds=_COPY_BUSY_SECONDS)) as source,
+            contextlib.closing(connect(copy, may_create=True, busy_seconds=0.0)) as target,
+        ):
+            source.backup(target)
+    except sqlite3.Error as error:
+        raise RecordingError(f"Can't copy {path.name} ({error}).") from None
 
 
 def clock_rows(recording: Recording) -> Iterator[Row]:

@@ -57,7 +57,7 @@ class Present(ABC):
         self.window_clock = clock = WindowClock(recorded.first_ms, recorded.clocks)
         self.logs = recorded.logs
         self.incidents: FollowedIncidents | None = None
-        """Only a window shows them, so they aren't looked for until `watch_incidents`."""
+        """Only a window and alerts need them, so they aren't looked for until `watch_incidents`."""
         self._ids = StableIds()
         self._recorded = recorded
         board.change(cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time)

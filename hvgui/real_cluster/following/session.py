@@ -17,10 +17,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import TypeVar
+
+from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.joined_logs import excerpts_until
@@ -28,7 +30,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.access_errors import is_surely_this_computer
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
-from hvgui.exchange.recording.source import ClockSet, ReadingSource, SourceMessage
+from hvgui.exchange.recording.locks import HeldByReportError
+from hvgui.exchange.recording.source import ClockSet, Connecting, ReadingSource, SourceMessage
 from hvgui.lab.forecasts.forecast_pool import Work
 from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.lab.importing.recorded import with_recorded_logs
@@ -52,6 +55,7 @@ from hvgui.real_cluster.following.session_thread import SessionThread, submit_or
 from hvgui.real_cluster.following.status_board import StatusBoard, StatusMessage
 from hvgui.real_cluster.following.window_feed import ShownState, WindowFeed
 
+WAITING_FOR_REPORT = "Waiting for a report that is using the recording"
 _T = TypeVar("_T")
 
 
@@ -62,6 +66,9 @@ class _Unread:
     jump_ms: int = 0
     """By how much the computer's clock has been set."""
     newest_reading: LightReading | None = None
+    full_readings: list[FullReading] = field(default_factory=list)
+    progress: Connecting | None = None
+    """The source's own progress, while the status says that the session waits for a report."""
 
 
 class FollowedSession(ClusterSession):
@@ -73,11 +80,12 @@ class FollowedSession(ClusterSession):
         recording: Path | RecordingPlace | None = None,
         *,
         listener: Callable[[Update], object] | None = None,
+        is_of_report: bool = False,
     ) -> None:
         """Follow a source and record it. Without a source, the recording is only shown.
 
         Connecting fails if a `recording` that is given as a path can't be written. `listener` gets each update on the
-        session's thread, instead of frames for a window.
+        session's thread, instead of frames for a window. `is_of_report`: the caller holds the `report_lock`.
         """
         name = source.origin.cluster if source is not None else ""
         path = recording if isinstance(recording, Path) else Path(name)
@@ -88,7 +96,14 @@ class FollowedSession(ClusterSession):
         """Called on the session's thread after each light reading has been recorded."""
         self.on_end: Callable[[], object] = lambda: None
         """Called at the end, while the source and the recording are still open."""
+        self.on_tick: Callable[[], None] = lambda: None
+        """Called on the session's thread after each batch of messages, and at least once a second."""
+        self.finds_incidents = listener is None
+        """Whether the status gets `what_happened`. Set it before `start`."""
+        self.entered_name = name
+        """The name under which this computer reaches the cluster."""
         self._listener = listener
+        self._waited_until_ms = 0
 
         is_practice = source is not None and source.origin.is_practice
         self.source = source
@@ -99,7 +114,7 @@ class FollowedSession(ClusterSession):
         self.thread = SessionThread(self.board.run_guarded, self._tick, self._end)
         self.window = WindowFeed(self._outbox, name)
         self.past = PastReader(self.board)
-        self._recorder = SessionRecorder(recording)
+        self._recorder = SessionRecorder(recording, is_of_report=is_of_report)
         self._simulation = MomentSimulation()
         self._look_requests = NewestOnly()
         self._stage: _Unread | Present = _Unread()
@@ -139,23 +154,49 @@ class FollowedSession(ClusterSession):
         if self.connected.done() and not self.window.is_open:
             return  # Connecting has failed or was canceled.
         stage = self._stage
-        if isinstance(message, StatusMessage):
+        if isinstance(message, LightReading) and message.time_ms < self._waited_until_ms:
+            return  # The report has recorded that time.
+        if isinstance(message, Connecting) and isinstance(stage, _Unread) and stage.progress is not None:
+            stage.progress = message
+        elif isinstance(message, StatusMessage):
             self.board.on_message(message)
         elif not isinstance(stage, _Unread):
             self._publish(self.live.on_message(message))
         elif isinstance(message, ClockSet):
             stage.jump_ms += message.jump_ms
-        elif isinstance(message, LightReading):
-            stage.newest_reading = message
-        elif isinstance(message, FullReading):
-            live = LiveCluster(source, self._recorder, self.board, self.past, self.thread, message, stage.jump_ms)
-            self._enter(live)
-            live.on_first_reading(message)
-            if stage.newest_reading is not None:
-                self._publish(live.on_message(stage.newest_reading))
+        else:
+            if isinstance(message, LightReading):
+                stage.newest_reading = message
+            elif isinstance(message, FullReading):
+                stage.full_readings.append(message)
+            if stage.full_readings:
+                self._go_live(source, stage)
+
+    def _go_live(self, source: ReadingSource, stage: _Unread) -> None:
+        """Open the recording and apply the readings so far. While a report uses it, each new reading tries again."""
+        first, *later = stage.full_readings
+        if stage.progress is not None:
+            # The recording now ends after these readings, which would look like a clock that was set back.
+            self._waited_until_ms = source.now_ms()
+            first = replace(first, time_ms=self._waited_until_ms)
+            stage.newest_reading = None
+        try:
+            live = LiveCluster(source, self._recorder, self.board, self.past, self.thread, first, stage.jump_ms)
+        except HeldByReportError:
+            status = self.following
+            stage.progress = stage.progress or Connecting(status.progress_text, status.progress_fraction)
+            self.board.on_message(Connecting(WAITING_FOR_REPORT))
+            self._waited_until_ms = 0
+            return
+        if stage.progress is not None:
+            self.board.on_message(stage.progress)
+        self._enter(live)
+        live.on_first_reading(first)
+        for reading in filter(None, (*later, stage.newest_reading)):
+            self._publish(live.on_message(reading))
 
     def _enter(self, present: Present) -> None:
-        if self._listener is None:
+        if self.finds_incidents:
             present.watch_incidents()
         self._stage = present
         self.name = present.name
@@ -184,6 +225,7 @@ class FollowedSession(ClusterSession):
     def _tick(self) -> None:
         self.board.run_guarded(self._update_incidents)
         self.board.run_guarded(self._advance_clock)
+        self.board.run_guarded(self.on_tick)
         if self._outbox.has_news:
             self.on_news()
 
@@ -197,7 +239,8 @@ class FollowedSession(ClusterSession):
             self.thread.wake_after(search)
         if (what_happened := incidents.pop_result()) is not None:
             self.board.change(what_happened=what_happened)
-            self.window.send_timeline(present)
+            if self._listener is None:
+                self.window.send_timeline(present)
             if present.use_faults(incidents.faults):
                 self.window.send_faults(present)
 

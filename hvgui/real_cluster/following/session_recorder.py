@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from contextlib import nullcontext
 from pathlib import Path
 
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.file_choice import own_file
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.live_readings import FullReading, LogReading
+from hvgui.exchange.recording.locks import HeldByReportError, report_lock
 from hvgui.exchange.recording.recorder import Recorded, RecordingWriter
 from hvgui.exchange.recording.source import ReadingOrigin
 
@@ -19,7 +21,9 @@ RecordingPlace = Callable[[ReadingOrigin], Path]
 class SessionRecorder:
     """The recording of one session. While none is open, it ignores what is added."""
 
-    def __init__(self, place: Path | RecordingPlace | None) -> None:
+    def __init__(self, place: Path | RecordingPlace | None, *, is_of_report: bool = False) -> None:
+        """`is_of_report`: the caller holds the recording's `report_lock`."""
+        self._is_of_report = is_of_report
         self._place = place
         self._writer: RecordingWriter | None = None
         self._identity: ClusterIdentity | None = None
@@ -43,6 +47,7 @@ class SessionRecorder:
         """Create or continue the recording, and return its path, or None if there is none.
 
         Raises RecordingError only if the user has named the file. Otherwise following goes on without a recording.
+        After HeldByReportError, call this again.
         """
         self._identity = ClusterIdentity.of(first_reading)
         place = self._place
@@ -50,9 +55,10 @@ class SessionRecorder:
             return None
         path = place if isinstance(place, Path) else own_file(place(origin), origin, self._identity)
         try:
-            self._writer = RecordingWriter.open(path, origin, identity=self._identity)
+            with nullcontext() if self._is_of_report else report_lock(path):
+                self._writer = RecordingWriter.open(path, origin, identity=self._identity)
         except RecordingError as error:
-            if isinstance(place, Path):
+            if isinstance(place, Path) or isinstance(error, HeldByReportError):
                 raise
             self._why_not_open = str(error)
             return None

@@ -69,7 +69,7 @@ def followed(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 
         monkeypatch.setattr(SessionThread, "calculate", calculate_at_once)
         monkeypatch.setattr(source, "start", tell)
-        monkeypatch.setattr(follow, "_source", lambda _: source)
+        monkeypatch.setattr(follow, "source_of", lambda _: source)
         monkeypatch.setattr(follow, "_POLL_SECONDS", 0.01)
         monkeypatch.setattr(follow._Following, "_on_update", take_and_end)
         code = main(["follow", "--practice", *PATIENCE, *options])
@@ -160,7 +160,7 @@ def test_failure_to_connect_is_one_sentence(
     monkeypatch.setattr(
         source, "start", lambda deliver: deliver(ConnectionTrouble(TroubleKind.DENIED, "Denied.", is_final=True))
     )
-    monkeypatch.setattr(follow, "_source", lambda _: source)
+    monkeypatch.setattr(follow, "source_of", lambda _: source)
     assert main(["follow", "--practice"]) == 2
     assert tuple(capsys.readouterr()) == ("", "hvgui: Denied.\n")
 
@@ -232,7 +232,7 @@ def test_lines_come_at_once_and_ctrl_c_keeps_the_recording(tmp_path: Path) -> No
 @pytest.mark.release
 def test_short_recording_still_gets_the_settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, path = CountedCluster(tmp_path, 1, 2), tmp_path / "large.hvrec"
-    monkeypatch.setattr(follow, "_source", lambda _: cluster.source())
+    monkeypatch.setattr(follow, "source_of", lambda _: cluster.source())
     with cluster.as_windows():
         assert main(["follow", "LARGE", "--seconds", "0", "--record", str(path)]) == 0
     record = read_recording(path).record

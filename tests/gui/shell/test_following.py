@@ -29,8 +29,8 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.measurements.ring_buffers import gap_moments
 from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS
 from hvgui.gui.model.host_texts import HOST_TEXTS
-from hvgui.gui.shell.following.notifications import NotificationFilter
 from hvgui.gui.shell.following.time_controls import past_moment
+from hvgui.real_cluster.following.notification_filter import NotificationFilter
 
 _CALENDAR = Calendar(date(2026, 1, 1))
 _NOW_NS = 360 * DAY_NS + 14 * 60 * MINUTE_NS
@@ -57,11 +57,11 @@ def _findings(*keys: str) -> list[SimpleNamespace]:
 
 def test_node_with_its_vms_and_its_findings_is_one_notification() -> None:
     news = NotificationFilter(5 * MINUTE_NS)
-    assert not news.of_findings(_findings("old"), 0)
+    assert not news.new_findings(_findings("old"), 0)
     assert not news.of_outages([_outage(1, 3)], 6 * MINUTE_NS), "A log tells what happened before the window opened."
     assert news.of_outages([_outage(10, 0, vms=20)], 10 * MINUTE_NS) == [_outage(10, 0, vms=20)]
     assert not news.of_outages([_outage(10, 0, vms=21)], 11 * MINUTE_NS)
-    assert not news.of_findings(_findings("old", "node"), 11 * MINUTE_NS)
+    assert not news.new_findings(_findings("old", "node"), 11 * MINUTE_NS)
     assert news.of_outages([_outage(10, 0, 2)], 12 * MINUTE_NS), "A further node is news."
     assert news.of_outages([_outage(10, 0, 2), _outage(21, vms=1)], 21 * MINUTE_NS) == [_outage(21, vms=1)]
     assert news.of_outages([_outage(30, 0)], 30 * MINUTE_NS)
@@ -77,7 +77,7 @@ def test_node_is_no_news_after_the_failure_of_its_own_vms(node: int, is_news: bo
 def test_finding_is_only_new_again_after_it_has_been_gone_for_long() -> None:
     news = NotificationFilter()
     looks = ((0, ()), (3, ("full",)), (6, ()), (9, ("full",)), (200, ("full",)), (203, ()), (300, ("full",)))
-    told = [minute for minute, keys in looks if news.of_findings(_findings(*keys), minute * MINUTE_NS)]
+    told = [minute for minute, keys in looks if news.new_findings(_findings(*keys), minute * MINUTE_NS)]
     assert told == [3, 300]
 
 

@@ -32,13 +32,14 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.following import connect_dialog, connecting, rehearsing
 from hvgui.gui.shell.following.connect_dialog import ConnectPage
-from hvgui.gui.shell.following.notifications import NotificationFilter, Notifier
+from hvgui.gui.shell.following.notifications import Notifier
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.recent_labs import recent_clusters
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.lab.running.session import Session
+from hvgui.real_cluster.following.notification_filter import NotificationFilter
 from hvgui.real_cluster.powershell.connection_troubles import refusal_of
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
@@ -90,7 +91,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     qtbot: QtBot, follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Health looks on its own thread, so whether it sees the silence is a matter of chance.
-    monkeypatch.setattr(NotificationFilter, "of_findings", lambda *_: "")
+    monkeypatch.setattr(NotificationFilter, "new_findings", lambda *_: [])
     followed = follow(record)
     followed.window.resize(1280, 800)
     first, *_, last = _names(followed)
@@ -178,7 +179,7 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     notify = Notifier.notify
-    monkeypatch.setattr(NotificationFilter, "of_findings", lambda *_: "")
+    monkeypatch.setattr(NotificationFilter, "new_findings", lambda *_: [])
     monkeypatch.setattr(QSystemTrayIcon, "isSystemTrayAvailable", lambda: False)
     followed = follow(record)
     monkeypatch.setattr(Notifier, "notify", notify)
@@ -202,10 +203,12 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
 
     notice.dismiss()
     (notifier,) = followed.controls.findChildren(Notifier)
-    monkeypatch.setattr(NotificationFilter, "of_findings", lambda _, found, _ns: "It doesn't answer." if found else "")
-    silence = SimpleNamespace(key="silence", severity=HealthSeverity.CRITICAL)
+    monkeypatch.setattr(NotificationFilter, "new_findings", lambda _, found, _ns: found)
+    silence = SimpleNamespace(
+        key="silence", kind="silence", title="It doesn't answer", severity=HealthSeverity.CRITICAL
+    )
     for findings in ([silence], []):
-        notifier._look_for_findings(SimpleNamespace(open_findings=findings))
+        notifier._look_for_findings(SimpleNamespace(open_findings=findings, findings=findings, finding=lambda _: None))
         assert bool(notice.text) is bool(findings)
 
 

@@ -1,4 +1,4 @@
-"""Tells the desktop when a node goes down, a VM fails or Health has a new critical finding: once for each incident."""
+"""Tells the desktop when a node goes down, a VM fails, a finding is critical or the connection is lost, and the end."""
 
 from __future__ import annotations
 
@@ -8,114 +8,23 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QApplication, QSystemTrayIcon
 
-from hvgui.cluster.results.incident import IncidentAccount, IncidentPart
+from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.calendar import MINUTE_NS
+from hvgui.exchange.delivery.message import Message
 from hvgui.gui.model.labels.following import kind_text
 from hvgui.gui.model.terms import clock_seconds, time_of_day
 from hvgui.gui.style.icons import program_icon
 from hvgui.gui.style.translate import tr
-from hvgui.requests.health.report import HealthFinding, HealthReport
+from hvgui.real_cluster.following.notification_filter import NotificationFilter, critical_findings, nodes_up
+from hvgui.real_cluster.following.troubles import OpenTroubles, TroubleWatch, gone_message
+from hvgui.requests.health.report import HealthReport
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.ids import NodeId
     from hvgui.gui.model.cluster_view import ClusterView
     from hvgui.gui.shell.main_window import MainWindow
-
-_CONSEQUENCES_NS = 2 * MINUTE_NS
-"""What fails or becomes critical this soon after a node counts as its consequence."""
-_UNDECIDED_NS = 2 * MINUTE_NS
-"""A node that crashes is only silent at first. It can take this long until the outage is recognized."""
-_FORGOTTEN_NS = 60 * MINUTE_NS
-"""A finding that comes and goes with the load is only new again after it has been gone for so long."""
-
-
-class NotificationFilter:
-    """Decides which outages and findings are worth a notification, and remembers those that had one."""
-
-    def __init__(self, since_ns: int = 0) -> None:
-        """`since_ns`: an outage that began before isn't news, even if it only turns up in a log later."""
-        self._since_ns = since_ns
-        self._reported_nodes: dict[str, set[str]] = {}
-        """The failed nodes of each outage that was reported, by its key."""
-        self._absent: set[NodeId | None] = set()
-        """The nodes that were reported, and haven't come back."""
-        self._up: set[NodeId] = set()
-        self._missed_ns: dict[NodeId, int] = {}
-        """Since when each node that was up hasn't been, or hasn't answered."""
-        self._failed_ns = -_CONSEQUENCES_NS
-        self._critical_ns: dict[str, int] | None = None
-        """When each critical finding was last seen, by its key. None until the first look."""
-        self._looked_ns = 0
-
-    def of_outages(self, outages: Sequence[IncidentAccount], now_ns: int) -> list[IncidentAccount]:
-        """Return the news about outages: once when a node or a VM fails, and again for each further node."""
-        news = []
-        for outage in outages:
-            if not (outage.nodes or outage.vms) or _last_failure_ns(outage) < self._since_ns:
-                continue
-            if outage.key not in self._reported_nodes or not self._reported_nodes[outage.key].issuperset(outage.nodes):
-                if not self._only_names_its_node(outage):
-                    news.append(outage)
-                self._reported_nodes.setdefault(outage.key, set()).update(outage.nodes)
-                self._absent.update(part.node for part in outage.parts if _is_absent_node(part))
-                self._failed_ns = now_ns
-            changes_ns = (vm.spans[-1].began_ns for vm in outage.vms if vm.spans)
-            self._failed_ns = max(self._failed_ns, max(changes_ns, default=0))
-        return news
-
-    def _only_names_its_node(self, outage: IncidentAccount) -> bool:
-        """Return whether a reported outage has only gained its node. A poll can show the stopped VMs before that."""
-        if outage.key not in self._reported_nodes or len(outage.nodes) != 1:
-            return False
-        are_its_vms = all(vm.ran_on in outage.nodes for vm in outage.vms)
-        return are_its_vms and _last_failure_ns(outage) - outage.began_ns < MINUTE_NS
-
-    def awaits_outage(self, now_ns: int) -> bool:
-        """Return whether new findings have to wait, because they may belong to an outage that isn't reported yet."""
-        if self._critical_ns is None:
-            return False
-        missed_ns = (since_ns for node, since_ns in self._missed_ns.items() if node not in self._absent)
-        return any(now_ns - since_ns < _UNDECIDED_NS for since_ns in missed_ns)
-
-    def note_nodes_up(self, nodes: set[NodeId], now_ns: int) -> bool:
-        """Let findings on these nodes be news again. Return whether the last absent node is among them."""
-        for node in self._up - nodes:
-            self._missed_ns[node] = now_ns
-        for node in nodes - self._up:
-            self._missed_ns.pop(node, None)
-        self._up = nodes
-        had_absent = bool(self._absent)
-        self._absent -= nodes
-        return had_absent and not self._absent
-
-    def of_findings(self, findings: Sequence[HealthFinding], now_ns: int) -> str:
-        """Take the critical findings of a look at the present, and return the text for those that are news."""
-        before = self._critical_ns
-        known = {}
-        for key, seen_ns in (before or {}).items():
-            was_in_last_look = seen_ns == self._looked_ns
-            if was_in_last_look or now_ns - seen_ns < _FORGOTTEN_NS:
-                known[key] = seen_ns
-        self._critical_ns = known | {finding.key: now_ns for finding in findings}
-        self._looked_ns = now_ns
-        if before is None or now_ns - self._failed_ns < _CONSEQUENCES_NS:
-            return ""
-        new = (finding for finding in findings if finding.key not in known and not self._is_of_absent_node(finding))
-        return _first_and_more([f"{finding.title}." for finding in new])
-
-    def _is_of_absent_node(self, finding: HealthFinding) -> bool:
-        return any(subject.kind == "node" and subject.id in self._absent for subject in finding.objects)
-
-
-def _last_failure_ns(outage: IncidentAccount) -> int:
-    return max([outage.began_ns, *(part.spans[0].began_ns for part in outage.parts if part.spans)])
-
-
-def _is_absent_node(part: IncidentPart) -> bool:
-    return part.node is not None and any(span.ended_ns is None for span in part.spans)
 
 
 def _first_and_more(sentences: Sequence[str]) -> str:
@@ -134,6 +43,7 @@ class Notifier(QObject):
         # An outage begins with the last poll before it, which may be the first one of this window.
         self._news = NotificationFilter(self._bridge.present_ns - MINUTE_NS)
         self._news.of_outages(self._outages, self._bridge.present_ns)
+        self._troubles = TroubleWatch(OpenTroubles(), lambda time_ns: time_ns // 1_000_000, clock_seconds)
         self._account_revision = self._bridge.account.revision()
         self._outage_key = ""
         """The outage of the last notification, if it was about one."""
@@ -143,8 +53,8 @@ class Notifier(QObject):
         """The line about an outage, and its key. It follows the account, and goes when the nodes are back."""
         self._finding_lines: dict[str, set[str]] = {}
         """The lines about critical findings, with their keys. Each goes when Health has none of them anymore."""
-        self._waiting_findings: list[HealthFinding] | None = None
-        """The critical ones of the last look, until it's clear whether an outage explains them."""
+        self._waiting_look: HealthReport | None = None
+        """The last look at Health, until it's clear whether an outage explains its findings."""
         self._nodes_up_at_look: set[NodeId] = set()
         self._news.note_nodes_up(self._nodes_up(), self._bridge.present_ns)
         self._tray: QSystemTrayIcon | None = None
@@ -170,17 +80,26 @@ class Notifier(QObject):
         if revision != self._account_revision:
             self._account_revision = revision
             self._report_outages()
+        status = self._bridge.following
+        if status is not None:
+            self._tell_desktop(self._troubles.of_connection(status, self._bridge.present_ns))
         if not self._bridge.is_in_past:
-            nodes_up = self._nodes_up()
-            if self._news.note_nodes_up(nodes_up, self._bridge.present_ns):
+            if status is not None and status.is_connected:
+                cluster = self._bridge.cluster
+                now_ns = self._bridge.present_ns
+                ended = self._troubles.ended_outages(
+                    self._outages, cluster.nodes.values(), cluster.vms.values(), now_ns
+                )
+                self._tell_desktop(ended)
+            up = self._nodes_up()
+            if self._news.note_nodes_up(up, self._bridge.present_ns):
                 self._withdraw_notice()
-            if nodes_up - self._nodes_up_at_look:
-                self._waiting_findings = None  # A node is back, so only the next look tells what is left of them.
+            if up - self._nodes_up_at_look:
+                self._waiting_look = None  # A node is back, so only the next look tells what is left of them.
             self._report_findings()
 
     def _nodes_up(self) -> set[NodeId]:
-        nodes = self._bridge.cluster.nodes.values()
-        return {node.id for node in nodes if node.is_up and node.unanswered_since_ns is None}
+        return nodes_up(self._bridge.cluster.nodes.values())
 
     def _report_outages(self) -> None:
         news = self._news.of_outages(self._outages, self._bridge.present_ns)
@@ -188,6 +107,7 @@ class Notifier(QObject):
             self._update_notice()
             return
         self._withdraw_notice()
+        self._troubles.note_outages(news, self._bridge.present_ns)
         self._report(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
         self._outage_key = news[-1].key
         self._outage_line = (self._last_line, self._outage_key)
@@ -211,24 +131,39 @@ class Notifier(QObject):
     def _look_for_findings(self, report: HealthReport) -> None:
         if self._bridge.is_in_past:
             return
-        critical = [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
-        keys = {finding.key for finding in critical}
+        keys = {finding.key for finding in critical_findings(report)}
         for line, reported_keys in list(self._finding_lines.items()):
             if keys.isdisjoint(reported_keys):
                 self._window.notice.withdraw(line)
                 del self._finding_lines[line]
-        self._waiting_findings = critical
+        self._waiting_look = report
         self._nodes_up_at_look = self._nodes_up()
         self._report_findings()
 
     def _report_findings(self) -> None:
-        critical = self._waiting_findings
-        if critical is None or self._news.awaits_outage(self._bridge.present_ns):
+        report = self._waiting_look
+        now_ns = self._bridge.present_ns
+        if report is None or self._news.awaits_outage(now_ns):
             return
-        self._waiting_findings = None
-        if text := self._news.of_findings(critical, self._bridge.time_ns):
-            self._report(text)
+        self._waiting_look = None
+        critical = critical_findings(report)
+        if new := self._news.new_findings(critical, self._bridge.time_ns):
+            self._troubles.note_findings(new, report, now_ns)
+            self._report(_first_and_more([f"{finding.title}." for finding in new]))
             self._finding_lines[self._last_line] = {finding.key for finding in critical}
+        if gone := self._troubles.gone_findings(report, now_ns):
+            self._news.forget_findings(gone)
+            self._tell_desktop([gone_message(gone)])
+
+    def _tell_desktop(self, messages: Sequence[Message]) -> None:
+        """Show what the window needs no notice for: its band tells of a lost connection, and a notice just goes."""
+        if self._tray is None:
+            return
+        icons = QSystemTrayIcon.MessageIcon
+        for message in messages:
+            self._outage_key = ""
+            icon = icons.Critical if message.rating is Rating.BAD else icons.Information
+            self._tray.showMessage(f"{self._title()}: {message.subject}", _first_and_more(message.lines), icon)
 
     def _report(self, text: str) -> None:
         self._outage_key = ""

@@ -75,6 +75,7 @@ TOPIC_OF_CODE = {
     "features.vms.processor_comparison": f"{_MEMORY}#Processors",
     "shell.following.allow_changes": _STEPS,
     "shell.following.confirm_step": _STEPS,
+    "shell.following.daily_report_dialog": "daily-report",
     "shell.following.steps_window": _STEPS,
     "shell.following": _FOLLOW,
     "shell.help.about_dialog": "install",

@@ -96,6 +96,12 @@ def _no_recording(context: CommandContext) -> str:
     return tr("This cluster isn't being recorded.")
 
 
+def _no_daily_report(context: CommandContext) -> str:
+    if not context.is_following:
+        return tr(_NOT_FOLLOWING)
+    return _no_reading(context) or _no_recording(context)
+
+
 def _show_recording_path(context: CommandContext) -> None:
     status = context.required_bridge.following
     if status is not None:
@@ -290,6 +296,15 @@ FILE_COMMANDS = (
         run=opens("shell.following.steps_window:StepsWindow", place=OpenMode.ONCE),
         reason=lambda context: "" if context.is_following else tr(_NOT_FOLLOWING),
         explanation="Lists who has carried out what on this cluster with hvgui, and when.",
+    ),
+    Command(
+        "file.daily-report",
+        "Daily report...",
+        FILE_MENU,
+        icon="calendar-event",
+        run=opens("shell.following.daily_report_dialog:daily_report_dialog"),
+        reason=_no_daily_report,
+        explanation="Shows today's report, and schedules one for every morning, by mail or to a chat.",
     ),
     Command(
         "file.readings",

@@ -1,0 +1,203 @@
+"""`hvgui report`: reads a cluster once, says how it is and what is new, and sends that to the user's addresses."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import textwrap
+import time
+from collections.abc import Sequence
+from contextlib import ExitStack
+from datetime import datetime
+from itertools import count
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from hvgui.cli.commands.follow import check_recording, source_of
+from hvgui.cli.files import check_outputs, write_outputs
+from hvgui.cli.sending import add_sending_arguments, read_recipients, read_risks
+from hvgui.cli.terminal import (
+    EXIT_CODES,
+    FAILURE,
+    SUCCESS,
+    BadInputError,
+    print_error,
+    print_json,
+    print_lines,
+    progress,
+)
+from hvgui.exchange.building.sample_catalog import sample_named
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recognition import FileKind, unsupported_file_message
+from hvgui.exchange.recording.locks import HeldByReportError, report_lock
+from hvgui.exchange.reports.daily_report import DailyReport, body_lines, daily_html, for_programs
+from hvgui.lab.daily.morning import Morning, UnreadMorning, morning_of
+from hvgui.lab.daily.news import telling_of
+from hvgui.lab.daily.risks import LabRisks
+from hvgui.lab.daily.told import TERMINAL, Told, load_readers, reported_path, save_kept
+from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.one_reading import todays_reading
+
+if TYPE_CHECKING:
+    from hvgui.exchange.delivery.recipients import Recipient
+
+_FILE_SUFFIXES = (".json", ".hvrec", ".hvlab", ".toml")
+_LOCK_SECONDS = 0.5
+
+
+def add_report_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui report`."""
+    parser.description = "Reads a cluster or one host, and says how it is and what is new. Nothing is changed there."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            examples:
+              hvgui report OFFICE --record office.hvrec --notify addresses.txt
+              hvgui report --practice --html today.html
+
+            JSON keys:
+              cluster, answer, rating (good, unknown, warning, bad), has_news, read, since, why_unread, undelivered
+              new, gone, remaining (findings), incidents, volumes: lists of text, detail, rating, is_new, key, days_left
+              node_failure: the same keys; null for a standalone host, or if the cluster couldn't be read
+
+            """
+        )
+        + EXIT_CODES
+    )
+    add = parser.add_argument
+    add("cluster", nargs="?", metavar="CLUSTER", help="a cluster, a node, a host, an inventory or a sample")
+    add("--practice", action="store_true", help="read the simulated practice cluster instead")
+    add("--record", type=Path, metavar="FILE.hvrec", help="add the reading to this recording, which gives the news")
+    add_sending_arguments(parser, "the report")
+    add("--only-news", action="store_true", help="send and print nothing if nothing is new")
+    add("--html", type=Path, metavar="OUT.html", help="save the report as this file")
+    add("--json", action="store_true", help="print JSON instead of text")
+    add("--force", action="store_true", help="replace OUT.html if it exists")
+    add("--strict", action="store_true", help="exit with 1 on a critical finding, as hvgui health does")
+    parser.set_defaults(run=run_report)
+
+
+def run_report(options: argparse.Namespace) -> int:
+    """Report on a cluster. Returns 1 if it couldn't be read, or a delivery has failed. Raises BadInputError."""
+    _check_options(options)
+    recipients = read_recipients(options.notify)
+    risks = read_risks(options.risks)
+    with ExitStack() as locks:
+        readers: dict[str, Told] = {}
+        if options.record is not None:
+            _wait_for_lock(options.record, locks)
+            readers = load_readers(options.record)
+        morning, now_ms = _read(options, risks)
+        report, troubles = _tell(morning, now_ms, readers, recipients, only_news=options.only_news)
+        undelivered = list(troubles)
+        if options.record is not None and (why := save_kept(reported_path(options.record), readers)):
+            troubles.append(why)
+    privacy = privacy_of_cluster(morning.cluster) if isinstance(morning, Morning) else Privacy.PRIVATE
+    for trouble in troubles:
+        print_error(trouble)
+    page = options.html or (_unused_page(options.record or options.notify) if undelivered else None)
+    if page is not None:
+        write_outputs({page: daily_html(report).encode()}, privacy, overwrite=options.force)
+    if undelivered:
+        print_error(f"The report was kept as {page}.")
+    if options.json:
+        print_json(for_programs(report) | {"undelivered": undelivered})
+    elif report.has_news or not options.only_news:
+        print_lines((report.answer, *body_lines(report)))
+    return FAILURE if report.why_unread or troubles or (options.strict and report.may_be_critical) else SUCCESS
+
+
+def _check_options(options: argparse.Namespace) -> None:
+    if (options.cluster is not None) == options.practice:
+        raise BadInputError("enter either --practice or the name of a cluster, an inventory or a sample.")
+    named_file = None
+    if _names_file_or_sample(options.cluster):
+        named_file = Path(options.cluster)
+        if message := unsupported_file_message(named_file, FileKind.INVENTORY, FileKind.RECORDING):
+            raise BadInputError(message)
+        if options.record is not None:
+            raise BadInputError(f"Can't record {options.cluster} because it's no running cluster. Leave out --record.")
+    if options.record is not None:
+        check_recording(options.record)
+    elif options.only_news:
+        raise BadInputError("--only-news needs the last report, which is kept beside a recording. Add --record.")
+    if options.html is not None:
+        inputs = (named_file, options.record, options.notify, options.risks)
+        check_outputs([options.html], inputs, overwrite=options.force)
+        if options.record is not None and options.html.resolve() == options.record.resolve():
+            raise BadInputError(f"Can't write two different files as {options.html}. Enter another name for the page.")
+
+
+def _names_file_or_sample(name: str | None) -> bool:
+    """A missing file mustn't be taken for the name of a computer."""
+    if not name:
+        return False
+    is_path = name.lower().endswith(_FILE_SUFFIXES) or Path(name).name != name
+    return is_path or os.path.isfile(name) or sample_named(name) is not None  # noqa: PTH113  it never raises
+
+
+def _wait_for_lock(recording: Path, locks: ExitStack) -> None:
+    with progress("Waiting") as bar:
+        while True:
+            try:
+                locks.enter_context(report_lock(recording))
+            except HeldByReportError as error:
+                bar.reached(0.0, 1.0, str(error))
+                time.sleep(_LOCK_SECONDS)
+            else:
+                return
+
+
+def _read(options: argparse.Namespace, risks: LabRisks | None) -> tuple[Morning | UnreadMorning, int]:
+    """Return the morning, and the present in Unix time."""
+    with progress("Reporting") as bar:
+
+        def check(named: str) -> Morning | UnreadMorning:
+            return morning_of(named, lambda share: bar.reached(share, 1.0, "Simulating failures"), risks)
+
+        try:
+            if _names_file_or_sample(options.cluster):
+                return check(options.cluster), time.time_ns() // 1_000_000
+            source = source_of(options.cluster)
+            with todays_reading(source, options.record, lambda text, share: bar.reached(share, 1.0, text)) as reading:
+                return (check(str(reading)) if isinstance(reading, Path) else reading), source.now_ms()
+        except (LabError, InventoryError) as error:
+            raise BadInputError(str(error)) from None
+
+
+def _tell(
+    morning: Morning | UnreadMorning,
+    now_ms: int,
+    readers: dict[str, Told],
+    recipients: Sequence[Recipient],
+    *,
+    only_news: bool,
+) -> tuple[DailyReport, list[str]]:
+    """Send each recipient its own news, and update `readers`. Return the report to print, and the failures.
+
+    That's the report of the recipient who knew least. A new one begins where the terminal stands.
+    """
+    on_terminal = readers.get(TERMINAL, Told())
+    known = [readers.get(recipient.key, on_terminal) for recipient in recipients]
+    printed = telling_of(morning, min(known, key=lambda told: told.until_ms or 0, default=on_terminal), now_ms).report
+    failures = []
+    for recipient, told in zip(recipients, known, strict=True):
+        report, if_delivered, if_undelivered = telling_of(morning, told, now_ms)
+        readers[recipient.key] = if_delivered
+        if only_news and not report.has_news:
+            continue
+        if why := recipient.deliver(
+            Message(report.answer, tuple(body_lines(report)), report.rating, daily_html(report))
+        ):
+            readers[recipient.key] = if_undelivered
+            failures.append(why)
+    readers[TERMINAL] = telling_of(morning, on_terminal, now_ms).if_delivered
+    return printed, failures
+
+
+def _unused_page(beside: Path) -> Path:
+    stem = f"{beside.stem}-{datetime.now().astimezone():%Y-%m-%d}"
+    paths = (beside.with_name(f"{stem}.html" if number == 1 else f"{stem} ({number}).html") for number in count(1))
+    return next(path for path in paths if not os.path.lexists(path))

@@ -1,0 +1,49 @@
+"""The PowerShell that has Task Scheduler send a report every day. It asks for the account's password itself."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Sequence
+from datetime import time
+from typing import NamedTuple
+
+from hvgui.cluster.values.names import as_file_name
+from hvgui.requests.core.powershell import quoted, steps
+
+_TIME_LIMIT_HOURS = 3
+"""By default, a task that hangs is only ended after three days, and no other instance starts meanwhile."""
+
+
+class DailyTask(NamedTuple):
+    """What the task runs, when, and for whom."""
+
+    cluster: str
+    program: str
+    arguments: Sequence[str]
+    folder: str
+    """The working folder. Empty: any will do."""
+    account: str
+    at: time
+    is_elevated: bool = False
+    """Whether the task reads this computer, which needs an administrator's full rights."""
+
+
+def task_powershell(task: DailyTask) -> str:
+    """Return the commands that register the task, or replace an earlier one of the same cluster."""
+    action = f"-Execute {quoted(task.program)} -Argument {quoted(subprocess.list2cmdline(task.arguments))}"
+    if task.folder:
+        action += f" -WorkingDirectory {quoted(task.folder)}"
+    # By default, a task skips a start that it has missed, and doesn't run on battery.
+    settings = "-StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries"
+    name = quoted(f"hvgui report {as_file_name(task.cluster)}")
+    level = " -RunLevel Highest" if task.is_elevated else ""
+    return steps(
+        f"$action = New-ScheduledTaskAction {action}",
+        f"$trigger = New-ScheduledTaskTrigger -Daily -At '{task.at:%H:%M}'",
+        f"$limit = New-TimeSpan -Hours {_TIME_LIMIT_HOURS}",
+        f"$settings = New-ScheduledTaskSettingsSet {settings} -ExecutionTimeLimit $limit",
+        # A task without a stored password either has no network, or only runs while the user is signed in.
+        f"$account = Get-Credential -UserName {quoted(task.account)} -Message 'Task Scheduler keeps this password.'",
+        f"Register-ScheduledTask -TaskName {name} -Action $action -Trigger $trigger -Settings $settings{level} "
+        "-User $account.UserName -Password $account.GetNetworkCredential().Password -Force",
+    )

@@ -1,0 +1,68 @@
+"""What one reading says about a cluster: its health and its incidents, or why there is no reading."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.results.incident import WhatHappened
+from hvgui.cluster.rules.knowledge.facts import gap_of
+from hvgui.engine.new_world import new_world
+from hvgui.exchange.recognition import FileKind, kind_of
+from hvgui.lab.batch.cluster_source import load_cluster
+from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
+from hvgui.lab.daily.risks import LabRisks
+from hvgui.lab.health.check import Progress, check_health
+from hvgui.lab.incidents.imported_logs import logged_account
+from hvgui.requests.health.report import HealthReport
+
+NO_NODE_ANSWERED = "No node has answered. Check that they run, and that this account may read them."
+_SEED = 1
+"""That of `hvgui health`, so that both give the same answer."""
+
+
+class Morning(NamedTuple):
+    """A cluster that was read."""
+
+    cluster: Cluster
+    health: HealthReport
+    history: DatedIncidents
+
+
+class UnreadMorning(NamedTuple):
+    """A cluster that couldn't be read."""
+
+    name: str
+    why: str
+    """The cause and the remedy."""
+    last_read: str = ""
+    """In ISO 8601. Empty: never."""
+
+
+def morning_of(named: str, on_progress: Progress, risks: LabRisks | None = None) -> Morning | UnreadMorning:
+    """Check the end of a recording, an inventory or a sample. Raises LabError or InventoryError."""
+    record = load_cluster(named).cluster.record()
+    world = new_world(record if risks is None else _with_risks(record, risks), _SEED)
+    cluster = world.cluster
+    if not has_read_a_node(cluster):
+        return UnreadMorning(cluster.name, NO_NODE_ANSWERED)
+    if kind_of(Path(named)) is FileKind.RECORDING:
+        history = recorded_incidents(Path(named))
+    else:
+        history = incidents_of_lab(cluster, logged_account(cluster) or WhatHappened(began_ns=0, ended_ns=0))
+    return Morning(cluster, check_health(world, on_progress), history)
+
+
+def has_read_a_node(cluster: Cluster) -> bool:
+    """Return whether a reading has more than what the cluster says of its roles."""
+    return any(gap_of(cluster, Topic.NODE, node) is None for node in cluster.nodes.values())
+
+
+def _with_risks(record: ClusterRecord, risks: LabRisks) -> ClusterRecord:
+    risks.check_cluster(record.name)
+    return replace(record, accepted_risks=risks.accepted)

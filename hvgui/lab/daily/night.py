@@ -1,0 +1,166 @@
+"""Who was down since a reader's last report. A time that no poll and no log covers is never called quiet."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.results.evidence_text import blind_spot_sentences, quiet_rating, quiet_sentence, unplaced_title
+from hvgui.cluster.results.incident import BlindSpotKind, IncidentAccount, IncidentKind, VmRecovery, WhatHappened
+from hvgui.cluster.results.incident_series import series_of
+from hvgui.cluster.results.incident_text import cause_text, incident_rating, incident_sentence
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS
+from hvgui.cluster.values.names import count_of, list_names, plural
+from hvgui.exchange.reports.daily_report import ReportLine
+from hvgui.lab.batch.dated_incidents import DatedIncidents
+from hvgui.lab.daily.told import Told, ToldIncident
+
+_MAX_NAMED_VMS = 8
+_MAX_BLIND_SPOTS = 3
+
+
+class Night(NamedTuple):
+    """The incidents of a report."""
+
+    since_ns: int
+    clause: str
+    """The end of the report's answer, such as `no VM was down`."""
+    lines: tuple[ReportLine, ...]
+    told: Told
+    """What the reader knows once the report has arrived."""
+
+
+def night_of(history: DatedIncidents, told: Told) -> Night:
+    """Return what a reader doesn't know yet, and what has gone on since the last report. The first covers a day."""
+    happened = history.happened
+    now_ns = happened.ended_ns
+    first_ns = _in_ns(history, told.first_ms, now_ns - DAY_NS)
+    since_ns = _in_ns(history, told.until_ms, first_ns)
+    # A node that didn't answer has the logs of earlier nights. They reach back a week.
+    earliest_ns = max(first_ns, since_ns - WEEK_NS)
+    incidents = [found for found in happened.incidents if _is_of_downtime(found) and found.reaches(earliest_ns)]
+    described = [ToldIncident.of(found, lambda time_ns: in_ms(history, time_ns), now_ns) for found in incidents]
+    new = []
+    continued = []
+    for incident, description in zip(incidents, described, strict=True):
+        if not description.is_among(told.incidents):
+            new.append(incident)
+        elif incident.ended_ns is None or incident.ended_ns > since_ns:
+            continued.append(incident)
+
+    # Only the blind spots are taken from further back, because the account has no incidents there.
+    period = replace(happened, blind_spots=happened.reaching_back(since_ns).blind_spots).since(since_ns)
+    period = replace(period, began_ns=since_ns)
+    event_numbers = frozenset(line.event_number for line in period.unplaced)
+    lines = [*_new_lines(history, new), *(_continued_line(history, incident) for incident in continued)]
+    lines += _doubt_lines(history, period, has_new_errors=not event_numbers <= told.event_numbers)
+    if not lines:
+        lines.append(ReportLine(quiet_sentence(period, history.clock.dated), quiet_rating(period)))
+    now_told = replace(
+        told,
+        first_ms=in_ms(history, first_ns),
+        until_ms=in_ms(history, now_ns),
+        incidents=tuple(described),
+        event_numbers=event_numbers,
+    )
+    return Night(since_ns, _clause(new, continued, period), tuple(lines), now_told)
+
+
+def in_ms(history: DatedIncidents, time_ns: int) -> int:
+    """Return a moment of an account in Unix time. A sample has no dates, and no reader who remembers it."""
+    moment = history.moment(time_ns)
+    if moment is None:
+        return time_ns // 1_000_000
+    return round(1000 * moment.timestamp())
+
+
+def _in_ns(history: DatedIncidents, time_ms: int | None, default_ns: int) -> int:
+    if time_ms is None:
+        return default_ns
+    # A clock that was set back makes the last report seem to be from the future.
+    return min(history.parse_time(datetime.fromtimestamp(time_ms / 1000, UTC).isoformat()), history.happened.ended_ns)
+
+
+def _is_of_downtime(incident: IncidentAccount) -> bool:
+    return incident.is_failure or incident.has_vm_stops or bool(incident.vms)
+
+
+def _new_lines(history: DatedIncidents, incidents: Sequence[IncidentAccount]) -> list[ReportLine]:
+    lines = []
+    for series in series_of(incidents):
+        latest = series.latest
+        text = series.sentence(history.clock.dated)
+        details = []
+        if latest.kind is IncidentKind.OUTAGE and latest.parts and not latest.parts[0].reason:
+            details.append(cause_text(latest.parts[0]))
+        if len(latest.vms) > 1:
+            details.append(f"VMs: {list_names([vm.name for vm in latest.vms], _MAX_NAMED_VMS)}.")
+        # VMs are stopped on purpose every day.
+        is_news = not latest.has_vm_stops
+        lines.append(ReportLine(text, series.rating(), detail=" ".join(filter(None, details)), is_new=is_news))
+    return sorted(lines, key=lambda line: -line.rating.rank)
+
+
+def _continued_line(history: DatedIncidents, incident: IncidentAccount) -> ReportLine:
+    text = incident_sentence(incident, history.clock.dated)
+    if incident.ended_ns is None:
+        return ReportLine(text, incident_rating(incident), "Not over")
+    return ReportLine(text, Rating.UNKNOWN, "Over now", is_new=incident.is_failure)
+
+
+def _doubt_lines(history: DatedIncidents, period: WhatHappened, *, has_new_errors: bool) -> Iterator[ReportLine]:
+    # That a cluster isn't followed between two reports is usual. What matters is which logs are missing.
+    missing = [spot for spot in period.blind_spots if spot.node or spot.kind is not BlindSpotKind.NOT_FOLLOWED]
+    if sentences := blind_spot_sentences(missing or period.blind_spots, history.clock.dated):
+        if len(sentences) > _MAX_BLIND_SPOTS + 1:
+            sentences[_MAX_BLIND_SPOTS:] = [f"There are {len(sentences) - _MAX_BLIND_SPOTS:,} more such gaps."]
+        yield ReportLine("An outage may be missing.", Rating.UNKNOWN, detail=" ".join(sentences), is_new=True)
+    if period.unplaced:
+        text = f"Windows logged {unplaced_title(period.unplaced)}."
+        yield ReportLine(text, Rating.WARNING, detail="See hvgui incidents.", is_new=has_new_errors)
+
+
+def _clause(new: Sequence[IncidentAccount], continued: Sequence[IncidentAccount], period: WhatHappened) -> str:
+    is_all_read = bool(period.sources) and not period.blind_spots
+    if downtime := _downtime_clause(new, continued, period.began_ns, is_all_read=is_all_read):
+        return downtime
+    if not is_all_read or any(incident.vms and not incident.has_vm_stops for incident in new):
+        return "it isn't known whether a VM was down"
+    if period.unplaced:
+        return "Windows logged errors or warnings"
+    if problems := [found for found in new if found.kind is IncidentKind.PROBLEM]:
+        return f"{count_of(len(problems), 'problem')} that stopped no VM"
+    if any(incident.has_vm_stops for incident in (*new, *continued)):
+        return "no VM failed"
+    return "no VM was down"
+
+
+def _downtime_clause(
+    new: Sequence[IncidentAccount], continued: Sequence[IncidentAccount], since_ns: int, *, is_all_read: bool
+) -> str:
+    """Return how many VMs were down, or else how many outages there were. Empty: there was neither."""
+    down = {
+        vm.name
+        for incident in new
+        for vm in (*incident.vms, *incident.network_losses)
+        if vm.recovery is not VmRecovery.UNKNOWN and not incident.has_vm_stops
+    }
+    still_down = {
+        vm.name
+        for incident in continued
+        for vm in (*incident.vms, *incident.network_losses)
+        if not incident.has_vm_stops and any(span.ended_ns is None or span.ended_ns > since_ns for span in vm.spans)
+    }
+    outages = [found for found in new if found.kind is IncidentKind.OUTAGE]
+    if names := down | still_down:
+        is_complete = is_all_read and all(outage.has_all_vms for outage in outages)
+        verb = plural(len(names), "was", "were") + ("" if down else " still")
+        return f"{'' if is_complete else 'at least '}{count_of(len(names), 'VM')} {verb} down"
+    if not outages:
+        return ""
+    is_harmless = is_all_read and all(outage.lists_every_interruption and not outage.vms for outage in outages)
+    return f"{count_of(len(outages), 'outage')} that {'stopped no VM' if is_harmless else 'may have stopped VMs'}"
