@@ -99,7 +99,7 @@ def is_included(place: str, source: str, system: str) -> bool:
     """
     path = PurePosixPath(place.replace("\\", "/"))
     text = str(path)
-    if "/plugins/" in text:
+    if "/plugins/" in text and path.parts[0] != "apprise":
         return text.partition("/plugins/")[2] in _QT_PLUGINS[system]
     # On macOS a library is a folder, and signing fails if only a part of it is there.
     frameworks = (part for part in path.parts if part.endswith(".framework"))

@@ -50,7 +50,7 @@ DEPENDS = (
     "ca-certificates",
     "fonts-dejavu-core | fonts-noto-core | fonts-liberation",
 )
-"""The system's libraries that Qt and Python are linked with or load, on Debian 12 and later and Ubuntu 22.04 and later."""
+"""The system's libraries that Qt and Python need, on Debian 12 and later and Ubuntu 22.04 and later."""
 
 _OVERRIDES = """\
 # The program bundles Python and the upstream wheels of Qt and numpy in a private folder. Debian's rules for the

@@ -27,8 +27,13 @@ _ENTRANCES = {"command": COMMAND_WAYS, "python": PYTHON_WAYS, "session": SESSION
 WAYS = {f"{entrance}: {name}": way for entrance, ways in _ENTRANCES.items() for name, way in ways.items()}
 THEIRS = b"A week of somebody's work"
 
-UNDER_OWN_NAMES = {"lab/replay/answers.py:write_replay_lab", "real_cluster/steps/self_test/past_results.py:keep_result"}
-"""They write into hvgui's data folder, and a user can't name their files."""
+UNDER_OWN_NAMES = {
+    "exchange/delivery/addresses.py:save_addresses",
+    "lab/daily/told.py:save_kept",
+    "lab/replay/answers.py:write_replay_lab",
+    "real_cluster/steps/self_test/past_results.py:keep_result",
+}
+"""They write into hvgui's own folders or beside a recording, and a user can't name their files."""
 PLAIN_WRITES = {
     # Drafts, which the writer puts in their place
     "exchange/export/writing.py": 2,

@@ -27,6 +27,7 @@ from hvgui.cli.terminal import (
     progress,
 )
 from hvgui.exchange.building.sample_catalog import sample_named
+from hvgui.exchange.delivery.message import report_message
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
@@ -188,9 +189,7 @@ def _tell(
         readers[recipient.key] = if_delivered
         if only_news and not report.has_news:
             continue
-        if why := recipient.deliver(
-            Message(report.answer, tuple(body_lines(report)), report.rating, daily_html(report))
-        ):
+        if why := recipient.deliver(report_message(report)):
             readers[recipient.key] = if_undelivered
             failures.append(why)
     readers[TERMINAL] = telling_of(morning, on_terminal, now_ms).if_delivered

@@ -36,10 +36,7 @@ class Recipient:
 
     def __init__(self, address: str, line_number: int) -> None:
         """Raises AddressError if the address isn't valid, or would send a secret unencrypted."""
-        # A card would load Apprise's logo from the internet. A redirection would drop the message, and yet succeed.
-        self._asset = AppriseAsset(
-            app_id="hvgui", app_desc="hvgui", app_url="", image_url_mask="", image_url_logo="", http_redirects=False
-        )
+        self._asset = _asset()
         service = Apprise.instantiate(address, asset=self._asset)
         if service is None:
             raise AddressError(f"Line {line_number} isn't an address that hvgui can send to. Use one like {EXAMPLE}.")
@@ -99,6 +96,22 @@ def recipients_of(path: Path) -> list[Recipient]:
         raise AddressError(f"{path.name}: {error}") from None
 
 
+def _asset() -> AppriseAsset:
+    return AppriseAsset(
+        app_id="hvgui",
+        app_desc="hvgui",
+        app_url="",
+        # A card would load Apprise's logo from the internet.
+        image_url_mask="",
+        image_url_logo="",
+        # A redirection would drop the message, and yet succeed.
+        http_redirects=False,
+        # These would start threads that outlive a delivery. Each socket has its own time limit.
+        async_mode=False,
+        service_timeout=0,
+    )
+
+
 def _as_tuple(value: object) -> tuple[object, ...]:
     """Apprise declares formats and schemes as one value or as several."""
     return tuple(value) if isinstance(value, tuple | list) else (value,)
@@ -146,12 +159,10 @@ def _fitted(lines: Sequence[str], text_format: NotifyFormat, max_length: int) ->
 
 def _failure_reason(result: AppriseResult) -> str:
     """Apprise's own words may quote the address, so only the number of an error is taken from them."""
-    if result.timeout_count:
-        return "it hasn't answered in time. Try again later"
     for entry in result.logs():
         if status := _HTTP_STATUS.search(entry.message):
             return f"its server has answered with error {status[1]}. Check the address and its token"
     return (
-        "its server can't be reached, or has refused the message. "
+        "its server can't be reached, is too slow, or has refused the message. "
         "Check the server's name, port and certificate, the account, and the sender"
     )

@@ -44,6 +44,7 @@ def task_powershell(task: DailyTask) -> str:
         f"$settings = New-ScheduledTaskSettingsSet {settings} -ExecutionTimeLimit $limit",
         # A task without a stored password either has no network, or only runs while the user is signed in.
         f"$account = Get-Credential -UserName {quoted(task.account)} -Message 'Task Scheduler keeps this password.'",
+        "$password = $account.GetNetworkCredential().Password",
         f"Register-ScheduledTask -TaskName {name} -Action $action -Trigger $trigger -Settings $settings{level} "
-        "-User $account.UserName -Password $account.GetNetworkCredential().Password -Force",
+        "-User $account.UserName -Password $password -Force",
     )

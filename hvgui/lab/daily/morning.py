@@ -12,13 +12,16 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.rules.knowledge.facts import gap_of
+from hvgui.cluster.values.calendar import WEEK_NS
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
+from hvgui.lab.daily.night import in_ms
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import Progress, check_health
 from hvgui.lab.incidents.imported_logs import logged_account
+from hvgui.lab.incidents.log_faults.faults import faults_in
 from hvgui.requests.health.report import HealthReport
 
 NO_NODE_ANSWERED = "No node has answered. Check that they run, and that this account may read them."
@@ -32,6 +35,8 @@ class Morning(NamedTuple):
     cluster: Cluster
     health: HealthReport
     history: DatedIncidents
+    logged_kinds: frozenset[str]
+    """The kinds of the findings that come from the incidents of the last week."""
 
 
 class UnreadMorning(NamedTuple):
@@ -55,12 +60,19 @@ def morning_of(named: str, on_progress: Progress, risks: LabRisks | None = None)
         history = recorded_incidents(Path(named))
     else:
         history = incidents_of_lab(cluster, logged_account(cluster) or WhatHappened(began_ns=0, ended_ns=0))
-    return Morning(cluster, check_health(world, on_progress), history)
+    return Morning(cluster, check_health(world, on_progress), history, _logged_kinds(cluster, history))
 
 
 def has_read_a_node(cluster: Cluster) -> bool:
     """Return whether a reading has more than what the cluster says of its roles."""
     return any(gap_of(cluster, Topic.NODE, node) is None for node in cluster.nodes.values())
+
+
+def _logged_kinds(cluster: Cluster, history: DatedIncidents) -> frozenset[str]:
+    now_ns = history.happened.ended_ns
+    week = history.happened.since(now_ns - WEEK_NS)
+    faults = faults_in(week, cluster, zero_ms=in_ms(history, 0), now_ns=now_ns)
+    return frozenset(fault.kind.finding_kind for fault in faults)
 
 
 def _with_risks(record: ClusterRecord, risks: LabRisks) -> ClusterRecord:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.calendar import format_date
@@ -47,9 +48,10 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
     health = morning.health
     history = morning.history
     read_ms = in_ms(history, history.happened.ended_ns)
-    night = night_of(history, told)
+    down_nodes = frozenset(node.name for node in morning.cluster.nodes.values() if node.state is NodeState.DOWN)
+    night = night_of(history, told, down_nodes)
     new = _new_findings(health, told)
-    gone, kept = _gone_and_kept(health, told, read_ms)
+    gone, kept = _gone_and_kept(morning, told, read_ms)
     remaining = [finding for finding in health.open_findings if finding not in new]
     is_first = told.findings is None
 
@@ -65,16 +67,19 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
         remarks.append("It can be read again.")
     answer = f"{subject}: {_findings_clause(new, gone, remaining, is_first=is_first)}"
     incidents = night.lines if read else ()
+    gone_lines = tuple(
+        ReportLine(f"{old.title}.", Rating.GOOD, is_new=not old.is_logged, key=key) for key, old in gone.items()
+    )
     report = DailyReport(
         cluster=health.cluster,
         answer=f"{answer}, and {night.clause}" if read else answer,
         rating=worst_rating(health.rating, *(line.rating for line in incidents)),
-        has_news=is_first or told.was_unread or bool(new or gone) or any(line.is_new for line in incidents),
+        has_news=is_first or told.was_unread or bool(new) or any(line.is_new for line in (*gone_lines, *incidents)),
         remarks=(" ".join(remarks),),
         read=read,
         since=history.iso(night.since_ns) if read else None,
         new=tuple(_finding_line(finding, is_new=True) for finding in new),
-        gone=tuple(ReportLine(f"{old.title}.", Rating.GOOD, is_new=True, key=key) for key, old in gone.items()),
+        gone=gone_lines,
         incidents=incidents,
         node_failure=_node_failure_line(health),
         volumes=volume_lines(morning.cluster),
@@ -113,12 +118,14 @@ def _new_findings(health: HealthReport, told: Told) -> list[HealthFinding]:
     ]
 
 
-def _gone_and_kept(
-    health: HealthReport, told: Told, read_ms: int
-) -> tuple[dict[str, ToldFinding], dict[str, ToldFinding]]:
+def _gone_and_kept(morning: Morning, told: Told, read_ms: int) -> tuple[dict[str, ToldFinding], dict[str, ToldFinding]]:
     """Return the findings that are gone, and those to remember. An accepted one is neither."""
+    health = morning.health
     gaps = gaps_among(health.findings)
-    kept = {found.key: ToldFinding(found.severity, found.title, read_ms, gaps) for found in health.open_findings}
+    kept = {
+        found.key: ToldFinding(found.severity, found.title, read_ms, gaps, found.kind in morning.logged_kinds)
+        for found in health.open_findings
+    }
     gone = {}
     for key, old in (told.findings or {}).items():
         if health.finding(key) is not None:

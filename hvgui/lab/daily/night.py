@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.evidence_text import blind_spot_sentences, quiet_rating, quiet_sentence, unplaced_title
 from hvgui.cluster.results.incident import BlindSpotKind, IncidentAccount, IncidentKind, VmRecovery, WhatHappened
 from hvgui.cluster.results.incident_series import series_of
-from hvgui.cluster.results.incident_text import cause_text, incident_rating, incident_sentence
+from hvgui.cluster.results.incident_text import cause_text, doubt_text, incident_rating, incident_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS
 from hvgui.cluster.values.names import count_of, list_names, plural
@@ -34,8 +34,11 @@ class Night(NamedTuple):
     """What the reader knows once the report has arrived."""
 
 
-def night_of(history: DatedIncidents, told: Told) -> Night:
-    """Return what a reader doesn't know yet, and what has gone on since the last report. The first covers a day."""
+def night_of(history: DatedIncidents, told: Told, down_nodes: frozenset[str]) -> Night:
+    """Return what a reader doesn't know yet, and what has gone on since the last report. The first covers a day.
+
+    `down_nodes`: those that the cluster calls down at the end.
+    """
     happened = history.happened
     now_ns = happened.ended_ns
     first_ns = _in_ns(history, told.first_ms, now_ns - DAY_NS)
@@ -52,9 +55,9 @@ def night_of(history: DatedIncidents, told: Told) -> Night:
         elif incident.ended_ns is None or incident.ended_ns > since_ns:
             continued.append(incident)
 
-    # Only the blind spots are taken from further back, because the account has no incidents there.
-    period = replace(happened, blind_spots=happened.reaching_back(since_ns).blind_spots).since(since_ns)
-    period = replace(period, began_ns=since_ns)
+    # A node that has stayed down had no VMs. Had it joined meanwhile, the other nodes would have logged that.
+    stayed_down = (down_nodes & told.down_nodes).difference(*(incident.nodes for incident in new))
+    period = _period(happened, since_ns, stayed_down)
     event_numbers = frozenset(line.event_number for line in period.unplaced)
     lines = [*_new_lines(history, new), *(_continued_line(history, incident) for incident in continued)]
     lines += _doubt_lines(history, period, has_new_errors=not event_numbers <= told.event_numbers)
@@ -66,6 +69,7 @@ def night_of(history: DatedIncidents, told: Told) -> Night:
         until_ms=in_ms(history, now_ns),
         incidents=tuple(described),
         event_numbers=event_numbers,
+        down_nodes=down_nodes,
     )
     return Night(since_ns, _clause(new, continued, period), tuple(lines), now_told)
 
@@ -85,6 +89,15 @@ def _in_ns(history: DatedIncidents, time_ms: int | None, default_ns: int) -> int
     return min(history.parse_time(datetime.fromtimestamp(time_ms / 1000, UTC).isoformat()), history.happened.ended_ns)
 
 
+def _period(happened: WhatHappened, since_ns: int, stayed_down: frozenset[str]) -> WhatHappened:
+    """Return the account since a moment, which may be before its beginning, with the blind spots that matter."""
+    period = replace(happened, blind_spots=happened.reaching_back(since_ns).blind_spots).since(since_ns)
+    # That a cluster isn't followed between two reports is usual. What matters is which logs are missing.
+    missing = [spot for spot in period.blind_spots if spot.node or spot.kind is not BlindSpotKind.NOT_FOLLOWED]
+    spots = tuple(spot for spot in missing or period.blind_spots if spot.node not in stayed_down)
+    return replace(period, began_ns=since_ns, blind_spots=spots, still_down=())
+
+
 def _is_of_downtime(incident: IncidentAccount) -> bool:
     return incident.is_failure or incident.has_vm_stops or bool(incident.vms)
 
@@ -95,7 +108,7 @@ def _new_lines(history: DatedIncidents, incidents: Sequence[IncidentAccount]) ->
         latest = series.latest
         text = series.sentence(history.clock.dated)
         details = []
-        if latest.kind is IncidentKind.OUTAGE and latest.parts and not latest.parts[0].reason:
+        if latest.kind is IncidentKind.OUTAGE and latest.parts and not (latest.parts[0].reason or doubt_text(latest)):
             details.append(cause_text(latest.parts[0]))
         if len(latest.vms) > 1:
             details.append(f"VMs: {list_names([vm.name for vm in latest.vms], _MAX_NAMED_VMS)}.")
@@ -113,9 +126,7 @@ def _continued_line(history: DatedIncidents, incident: IncidentAccount) -> Repor
 
 
 def _doubt_lines(history: DatedIncidents, period: WhatHappened, *, has_new_errors: bool) -> Iterator[ReportLine]:
-    # That a cluster isn't followed between two reports is usual. What matters is which logs are missing.
-    missing = [spot for spot in period.blind_spots if spot.node or spot.kind is not BlindSpotKind.NOT_FOLLOWED]
-    if sentences := blind_spot_sentences(missing or period.blind_spots, history.clock.dated):
+    if sentences := blind_spot_sentences(period.blind_spots, history.clock.dated):
         if len(sentences) > _MAX_BLIND_SPOTS + 1:
             sentences[_MAX_BLIND_SPOTS:] = [f"There are {len(sentences) - _MAX_BLIND_SPOTS:,} more such gaps."]
         yield ReportLine("An outage may be missing.", Rating.UNKNOWN, detail=" ".join(sentences), is_new=True)

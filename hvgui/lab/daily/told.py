@@ -62,6 +62,8 @@ class ToldFinding(msgspec.Struct, frozen=True):
     seen_ms: int
     gaps: frozenset[str] = frozenset()
     """The keys of the findings on what wasn't read then."""
+    is_logged: bool = False
+    """Whether the finding only restates last week's incidents, so that it ends by itself."""
 
     def may_be_hidden(self, gaps: frozenset[str]) -> bool:
         """Return whether a reading with these gaps may lack the finding although nobody has fixed it."""
@@ -85,6 +87,7 @@ class Told(msgspec.Struct, frozen=True):
     incidents: tuple[ToldIncident, ...] = ()
     event_numbers: frozenset[int] = frozenset()
     """The IDs of the errors that the last report couldn't place."""
+    down_nodes: frozenset[str] = frozenset()
     was_unread: bool = False
 
 

@@ -82,7 +82,7 @@ class Alerts:
         if status.is_connected:
             news.note_nodes_up(nodes_up(last.record.nodes), now_ns)
             if account is not None:
-                messages += self._watch.ended_outages(account.outages, last.record.nodes, last.record.vms, now_ns)
+                messages += self._of_ends(account.outages, last.record, now_ns)
             # Half of the settings would give half of the findings, and the rest would then be news.
             if not last.record.gaps.is_partial:
                 messages += self._of_health(news, last, now_ns)
@@ -99,7 +99,8 @@ class Alerts:
         alerted = self._alerted
         since_ms = alerted.since_ms or 0
         described = {outage.key: ToldIncident.of(outage, self._in_ms, now_ns) for outage in outages}
-        told_keys = {key for key, told in described.items() if told.is_among(alerted.outages)}
+        known = [*alerted.outages, *self._watch.outages_until(now_ns)]
+        told_keys = {key for key, told in described.items() if told.is_among(known)}
         current = [outage for outage in outages if outage.ended_ns is None or outage.key not in told_keys]
         new = [outage for outage in news.of_outages(current, now_ns) if outage.key not in told_keys]
         for key, told in described.items():
@@ -112,6 +113,13 @@ class Alerts:
         self._watch.note_outages(new, now_ns)
         subject = incident_title(new[0]) if len(new) == 1 else f"{len(new):,} outages"
         return [Message(subject, tuple(incident_sentence(outage, self._moment) for outage in new), Rating.BAD)]
+
+    def _of_ends(self, outages: Sequence[IncidentAccount], record: ClusterRecord, now_ns: int) -> list[Message]:
+        lasting = self._watch.outages_until(now_ns)
+        messages = self._watch.ended_outages(outages, record.nodes, record.vms, now_ns)
+        if messages:
+            self._alerted.outages += lasting
+        return messages
 
     def _of_health(self, news: NotificationFilter, last: Update, now_ns: int) -> list[Message]:
         if self._look is None and self._is_look_due(last, now_ns):

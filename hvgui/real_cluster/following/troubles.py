@@ -72,7 +72,8 @@ class TroubleWatch:
     def note_outages(self, outages: Sequence[IncidentAccount], now_ns: int) -> None:
         """Wait for the end of outages that have just been told."""
         for outage in outages:
-            if outage.ended_ns is None:
+            # An outage ends when its VMs run again, which may be long before its node does.
+            if outage.ended_ns is None or outage.down_at(now_ns):
                 opened = self._opened(outage, now_ns)
                 others = [known for known in self.troubles.outages if not known.told.is_same_as(opened.told)]
                 self.troubles.outages = [*others, opened]
@@ -101,6 +102,18 @@ class TroubleWatch:
                 messages.append(self._end_of(latest, account, now_ns))
         self.troubles.outages = still_open
         return messages
+
+    def outages_until(self, now_ns: int) -> list[ToldIncident]:
+        """Return the open outages as lasting until a moment. What a node logs when it returns belongs to them."""
+        return [
+            replace(
+                known.told,
+                subjects=known.told.subjects.union(map(str.casefold, known.nodes)),
+                until_ms=self._in_ms(now_ns),
+                is_over=True,
+            )
+            for known in self.troubles.outages
+        ]
 
     def note_findings(self, told: Sequence[HealthFinding], report: HealthReport, now_ns: int) -> None:
         """Wait for the end of findings that have just been told."""

@@ -29,6 +29,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.real_cluster.counted_cluster import CountedCluster
+from tests.harness.real_cluster.own_servers import MailServer
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
 Story = Callable[[SteppedSource], None]
@@ -238,3 +239,24 @@ def test_short_recording_still_gets_the_settings(tmp_path: Path, monkeypatch: py
     record = read_recording(path).record
     assert (record.gaps.is_partial, [len(vm.disks) for vm in record.vms]) == (False, [2, 2])
     assert record.nodes[0].root_reserve_bytes == 16 * 2**30
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("refuses", [False, True])
+def test_notify_mails_an_alert_or_fails(followed: Followed, tmp_path: Path, monkeypatch, refuses: bool) -> None:
+    def crash(source: SteppedSource) -> None:
+        source.simulated.apply(CrashNode(HV02))
+        for _ in range(4):
+            source.read(10)
+
+    def tick_and_wait(thread: SessionThread, result: Future[object]) -> None:
+        """The story's last reading ends the command, which would overtake the search for incidents."""
+        wait([result])
+
+    monkeypatch.setattr(SessionThread, "wake_after", tick_and_wait)
+    with MailServer().running() as mail:
+        mail.refuses = refuses
+        (tmp_path / "to.txt").write_text(mail.address)
+        code, _, errors = followed(crash, "--notify", str(tmp_path / "to.txt"))
+    assert (code, "The alert is kept" in errors) == (int(refuses), refuses)
+    assert ["HV02" in subject for subject in mail.subjects] == [True] * (not refuses)

@@ -241,9 +241,8 @@ class DailyReportDialog(FormDialog):
         command = own_command("report")
         program = command.program
         if getattr(sys, "frozen", False) and sys.platform == "win32":
-            program = str(
-                Path(program).with_name("hvgui-console.exe")
-            )  # The window's program has no exit code to wait for.
+            # The window's program would show an error in a box, which nobody is there to close.
+            program = str(Path(program).with_name("hvgui-console.exe"))
         arguments = [*command.arguments, "--practice" if status.is_practice else self._session.entered_name]
         arguments += ("--record", str(self._recording), "--notify", str(self._path))
         if self.only_news.value:

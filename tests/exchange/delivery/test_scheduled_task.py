@@ -1,0 +1,28 @@
+"""The PowerShell that schedules the daily report."""
+
+from __future__ import annotations
+
+from datetime import time
+
+from hvgui.exchange.delivery.scheduled_task import DailyTask, task_powershell
+from hvgui.requests.core.console import for_console
+from tests.harness.powershell.checker import literals
+
+ARGUMENTS = ("report", "OFFICE", "--record", "C:\\O'Neil $x\\OFFICE.hvrec")
+TASK = DailyTask("OFFICE", "C:\\Program Files\\hvgui-console.exe", ARGUMENTS, "", "CORP\\o'neil", time(6, 30))
+
+
+def test_task_has_its_paths_as_text_and_the_settings_that_windows_gets_wrong() -> None:
+    script = for_console(task_powershell(TASK))
+    texts = literals(script)
+    assert {'report OFFICE --record "C:\\O\'Neil $x\\OFFICE.hvrec"', TASK.program, TASK.account, "06:30"} <= set(texts)
+    for setting in (
+        "StartWhenAvailable",
+        "AllowStartIfOnBatteries",
+        "DontStopIfGoingOnBatteries",
+        "ExecutionTimeLimit",
+    ):
+        assert f" -{setting} " in script
+    assert " -Password $password " in script
+    assert "-RunLevel" not in script
+    assert "-RunLevel Highest" in task_powershell(TASK._replace(is_elevated=True))

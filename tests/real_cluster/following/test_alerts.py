@@ -1,0 +1,161 @@
+"""The alerts of `hvgui follow --notify`: one for each cause and one for its end, also across restarts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui import Lab
+from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.delivery.recipients import Recipient
+from hvgui.lab.daily.risks import LabRisks
+from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+from hvgui.real_cluster.following.alerts import Alerts
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from tests.harness.real_cluster.mornings import LoggedSource, few_vms
+from tests.harness.real_cluster.own_servers import HOST, WebServer
+
+pytestmark = pytest.mark.thorough
+
+
+class Following:
+    """A session with alerts, which the test steps and restarts."""
+
+    def __init__(self, folder: Path, web: WebServer) -> None:
+        self.web = web
+        self.troubles: list[str] = []
+        self.recording: Path | None = folder / "office.hvrec"
+        self.risks: LabRisks | None = None
+        self.session: FollowedSession | None = None
+        self._alerted = folder / "alerted"
+
+    def begin(self, record: ClusterRecord) -> None:
+        self.simulated = SimulatedCluster(record)
+        self.restart()
+
+    def restart(self) -> None:
+        if self.session is not None:
+            self.session.close()
+        self.source = LoggedSource(self.simulated)
+        self.session = FollowedSession(self.source, self.recording, listener=lambda _: None)
+        self.session.board.on_trouble = self.troubles.append
+        self.outbox = AlertOutbox(self._alerted, [Recipient(self.web.address, 1)], self.troubles.append)
+        self.alerts = Alerts(self.session, self.outbox, self.risks)
+        self.session.work()
+
+    def told_in(self, seconds: int, every: int = 15) -> list[str]:
+        """Let time pass, and return the subjects that have arrived."""
+        before = len(self.web.posts)
+        for _ in range(seconds // every):
+            self.source.read(every)
+            self.session.work()
+        self.outbox.deliver()
+        return [post["title"].partition(": ")[2] for post in self.web.posts[before:]]
+
+    def fill(self, share: float) -> None:
+        cluster = self.simulated.world.cluster
+        volume = next(iter(cluster.volumes.values()))
+        cluster.put(replace(volume, used_bytes=round(share * volume.size_bytes)))
+
+
+@pytest.fixture
+def following(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Following]:
+    monkeypatch.setenv("no_proxy", HOST)
+    with WebServer().running() as web:
+        made = Following(tmp_path, web)
+        yield made
+        made.session.close()
+
+
+def test_node_with_200_vms_is_one_alert_and_one_for_its_end(following: Following) -> None:
+    record = Lab.new(nodes=3, vms=200, memory="2 TB").world.cluster.record()
+    following.begin(replace(record, vms=tuple(replace(vm, owner=0) for vm in record.vms)))
+    assert following.told_in(30) == []
+    following.simulated.apply(CrashNode(0))
+    (subject,) = following.told_in(600, every=30)
+    assert record.nodes[0].name in subject
+    assert "200 VMs" in following.web.posts[0]["message"]
+    following.simulated.apply(PowerOnNode(0))
+    assert following.told_in(600, every=60) == [f"{record.nodes[0].name} is back"]
+    assert following.troubles == []
+
+
+@pytest.mark.parametrize("is_recorded", [True, False])
+def test_restart_repeats_nothing_and_still_tells_the_end(following: Following, is_recorded: bool) -> None:
+    following.recording = following.recording if is_recorded else None
+    following.begin(few_vms())
+    following.told_in(30)
+    following.simulated.apply(CrashNode(0))
+    assert len(following.told_in(45)) == 1
+    for _ in range(2):
+        following.restart()
+        assert following.told_in(300) == []
+    following.simulated.apply(PowerOnNode(0))
+    assert following.told_in(600) == ["HV01 is back"]
+    following.restart()
+    assert following.told_in(180) == []
+    following.simulated.apply(CrashNode(0))
+    assert len(following.told_in(300)) == 1, "The next failure of that node is news."
+    assert following.troubles == []
+
+
+def test_connection_is_lost_after_two_minutes(following: Following) -> None:
+    following.begin(few_vms())
+    for seconds, told in ((90, []), (600, ["The connection is lost"])):
+        following.simulated.is_connected = False
+        assert following.told_in(seconds) == told
+        following.simulated.reconnect()
+        assert following.told_in(300) == ["The connection is back"] * len(told)
+
+
+def test_restart_that_can_not_connect_is_told_once(following: Following) -> None:
+    following.begin(few_vms())
+    following.simulated.is_connected = False
+    for _ in range(2):
+        following.restart()
+        following.alerts.note_failure("No answer.")
+    following.simulated.reconnect()
+    following.restart()
+    assert following.told_in(15) == ["It can't be followed", "The connection is back"]
+
+
+def test_critical_finding_is_told_once_and_so_is_its_end(following: Following) -> None:
+    following.begin(few_vms())
+    following.told_in(30)
+    following.fill(0.99)
+    following.restart()
+    assert following.told_in(240) == ["Volume1 is 99 % full"], "It came while hvgui wasn't running."
+    following.restart()
+    following.fill(0.5)
+    assert following.told_in(240, every=30) == [], "It may come back."
+    assert following.told_in(780, every=30) == ["1 finding is no longer critical"]
+    following.fill(0.99)
+    assert following.told_in(240, every=30) == ["Volume1 is 99 % full"]
+
+
+def test_accepted_risk_is_no_alert(following: Following) -> None:
+    accepted = AcceptedRisks((AcceptedRisk("volume-full:volume1", severity="critical"),))
+    following.risks = LabRisks(Path("office.hvlab"), "PRACTICE", accepted)
+    following.begin(few_vms())
+    following.told_in(30)
+    following.fill(0.99)
+    assert following.told_in(240, every=30) == []
+
+
+def test_alert_waits_for_its_server_across_a_restart(following: Following) -> None:
+    following.begin(few_vms())
+    following.told_in(30)
+    following.web.status = 503
+    following.simulated.apply(CrashNode(0))
+    assert following.told_in(60) == following.told_in(15) == []
+    assert len(following.troubles) == 1
+    following.restart()
+    following.web.status = 200
+    assert len(following.told_in(15)) == 1
+    assert not following.outbox.has_waiting
