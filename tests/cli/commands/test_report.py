@@ -20,6 +20,7 @@ from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.real_cluster.following.session import WAITING_FOR_REPORT, FollowedSession
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.requests.nodes.failures import PowerOnNode
+from tests.harness.long_form import short_or_long
 from tests.harness.real_cluster.mornings import NO_ANSWER, LoggedSource, Mornings, few_vms
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer
 
@@ -48,7 +49,7 @@ def fill(mornings: Mornings, name: str, share: float) -> None:
 
 @pytest.mark.thorough
 def test_thirty_mornings_tell_each_event_once(tmp_path: Path, monkeypatch, capsys) -> None:
-    mornings = Mornings(tmp_path, monkeypatch, capsys, practice_record())
+    mornings = Mornings(tmp_path, monkeypatch, capsys, short_or_long(few_vms, practice_record)())
     simulated = mornings.simulated
     fill(mornings, "Volume4", 0.5)
     reports = {}
