@@ -130,7 +130,7 @@ def _exposes_secret(service: NotifyBase) -> bool:
         return False
     if service.password:
         return True
-    if not service.secure_protocol:
+    if not any(_as_tuple(service.secure_protocol)):
         return False  # Such a service has one form, and chooses its own encryption.
     headers = getattr(service, "headers", None) or ()
     has_token = any(getattr(service, name, None) for name in ("token", "apikey", "accesstoken", "access_token"))

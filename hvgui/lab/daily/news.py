@@ -14,7 +14,7 @@ from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.names import count_of, list_names
-from hvgui.exchange.recording.samples import DAY_MS
+from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS
 from hvgui.exchange.reports.daily_report import DailyReport, ReportLine
 from hvgui.lab.daily.morning import Morning, UnreadMorning
 from hvgui.lab.daily.night import in_ms, night_of
@@ -61,14 +61,15 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
         remarks = ["This cluster is made up, and has no past."]
     else:
         remarks = [f"Read at {history.clock.dated(history.happened.ended_ns)}."]
-        if now_ms - read_ms > DAY_MS:
-            subject += f" as it was on {format_date(datetime.fromisoformat(read).date())}"
+        if now_ms - read_ms > HOUR_MS:
+            subject += f" as it was at {_moment_text(read)}"
     if told.was_unread:
         remarks.append("It can be read again.")
     answer = f"{subject}: {_findings_clause(new, gone, remaining, is_first=is_first)}"
     incidents = night.lines if read else ()
     gone_lines = tuple(
-        ReportLine(f"{old.title}.", Rating.GOOD, is_new=not old.is_logged, key=key) for key, old in gone.items()
+        ReportLine(f"{old.title}.", Rating.GOOD, "No longer found", is_new=not old.is_logged, key=key)
+        for key, old in gone.items()
     )
     report = DailyReport(
         cluster=health.cluster,
@@ -93,8 +94,7 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
 def _unread_report(morning: UnreadMorning) -> DailyReport:
     last_read = "There is no earlier reading."
     if morning.last_read:
-        moment = datetime.fromisoformat(morning.last_read)
-        last_read = f"It was last read at {moment:%H:%M} on {format_date(moment.date())}."
+        last_read = f"It was last read at {_moment_text(morning.last_read)}."
     return DailyReport(
         cluster=morning.name,
         answer=f"{morning.name} couldn't be read",
@@ -104,6 +104,11 @@ def _unread_report(morning: UnreadMorning) -> DailyReport:
         read=morning.last_read or None,
         why_unread=morning.why,
     )
+
+
+def _moment_text(iso: str) -> str:
+    moment = datetime.fromisoformat(iso)
+    return f"{moment:%H:%M} on {format_date(moment.date())}"
 
 
 def _new_findings(health: HealthReport, told: Told) -> list[HealthFinding]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.space_runway import FORESEEABLE_DAYS, SpaceRunway, runway_text, space_runway
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size, rating_of_space
@@ -32,6 +33,8 @@ def _days_or_never(line: ReportLine) -> float:
 
 
 def _line(cluster: Cluster, name: str, place: StoragePlace) -> ReportLine:
+    if place.volume is not None and cluster.volumes[place.volume].state is VolumeState.OFFLINE:
+        return ReportLine("offline.", Rating.BAD, name, key=name)
     size = place_size(cluster, place)
     runway = space_runway(cluster, place)
     if size is None or runway is None:

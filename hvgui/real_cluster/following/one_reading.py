@@ -176,6 +176,8 @@ class _OneReading:
         last = self._last
         if last is None or not _has_answers(last.reading) or self._session.following.progress_text:
             return False
+        if not self._session.follower.read_fully_ms:
+            return False  # The recording's earlier settings would pass for today's.
         now_ms = self._source.now_ms()
         self._settings_ms = self._settings_ms or now_ms
         # Without the logs, the report says that the night is unknown.

@@ -192,8 +192,10 @@ class FollowedSession(ClusterSession):
             self.board.on_message(stage.progress)
         self._enter(live)
         live.on_first_reading(first)
-        for reading in filter(None, (*later, stage.newest_reading)):
-            self._publish(live.on_message(reading))
+        for full in later:
+            live.on_message(full)
+        if stage.newest_reading is not None:
+            self._publish(live.on_message(stage.newest_reading))
 
     def _enter(self, present: Present) -> None:
         if self.finds_incidents:

@@ -13,14 +13,18 @@ from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cli import main
+from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 from hvgui.exchange.recording.locks import report_lock
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
+from hvgui.lab.importing.recorded import read_recording
 from hvgui.real_cluster.following.session import WAITING_FOR_REPORT, FollowedSession
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.requests.nodes.failures import PowerOnNode
+from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.long_form import short_or_long
+from tests.harness.real_cluster.counted_cluster import CountedCluster
 from tests.harness.real_cluster.mornings import NO_ANSWER, LoggedSource, Mornings, few_vms
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer
 
@@ -90,6 +94,7 @@ def test_thirty_mornings_tell_each_event_once(tmp_path: Path, monkeypatch, capsy
     assert sum(1 + len(line) // PHONE_COLUMNS for line in text.splitlines()) <= PHONE_LINES, text
 
 
+@pytest.mark.thorough
 def test_cluster_that_is_not_read_is_the_news_every_time(mornings: Mornings, mail: MailServer) -> None:
     mornings.report()
     mornings.simulated.is_connected = False
@@ -273,9 +278,33 @@ def test_names_stay_text_in_the_page(tmp_path: Path, monkeypatch, capsys) -> Non
 
 
 @pytest.mark.thorough
+@pytest.mark.release
+@needs_powershell
+def test_report_waits_for_the_collector_and_the_logs(mornings: Mornings, tmp_path: Path) -> None:
+    cluster = CountedCluster(tmp_path, 1, 2)
+    mornings.make_source = cluster.source
+    with cluster.as_windows():
+        report = mornings.report()
+    assert report["answer"].startswith("LARGE: ")
+    assert not read_recording(mornings.recording).record.gaps.is_partial
+    with Recording.open(mornings.recording) as recording:
+        assert recording.log_excerpts()
+
+
+@pytest.mark.thorough
+def test_host_has_drives_and_no_question_on_nodes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    *_, night, host = save_inherited_inventories(tmp_path, overwrite=False)
+    assert main(["report", str(host), "--json"]) == 0
+    report = json.loads(capsys.readouterr().out)
+    assert (report["node_failure"], bool(report["volumes"])) == (None, True)
+    assert main(["report", str(night)]) == 0
+    assert "VMs were down" in capsys.readouterr().out.splitlines()[0]
+
+
+@pytest.mark.thorough
 def test_old_inventory_says_its_date_in_the_answer(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["report", "inherited-cluster", "--strict"]) == 1
-    assert capsys.readouterr().out.startswith("LARK-CL1 as it was on 20 Oct 2026: 3 critical findings")
+    assert capsys.readouterr().out.startswith("LARK-CL1 as it was at 10:35 on 20 Oct 2026: 3 critical findings")
 
 
 @pytest.mark.parametrize(

@@ -34,6 +34,7 @@ def test_mail_has_names_as_text_and_the_page_attached() -> None:
     assert server.page() == "<p>Zoë</p>"
 
 
+@pytest.mark.thorough
 def test_card_has_names_as_text_and_fits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     long = Message(MESSAGE.subject, MESSAGE.lines * 100, Rating.BAD, MESSAGE.page)
     with WebServer().running(trusted_context(tmp_path, monkeypatch)) as server:
@@ -48,6 +49,7 @@ def test_card_has_names_as_text_and_fits(tmp_path: Path, monkeypatch: pytest.Mon
     assert block["text"].endswith("into this message\\.")
 
 
+@pytest.mark.thorough
 @pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
 def test_password_travels_encrypted_or_not_at_all(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog) -> None:
     caplog.set_level(logging.ERROR, "mail.log")

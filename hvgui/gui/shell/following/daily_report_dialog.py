@@ -62,6 +62,7 @@ class DailyReportDialog(FormDialog):
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, session: FollowedSession, recording: Path) -> None:
         self.addresses = with_name(QPlainTextEdit(tabChangesFocus=True), "report addresses")
+        self.addresses.setProperty("role", "field")
         self.addresses.setPlaceholderText(EXAMPLE)
         self.hour = hour_of_day("report time", tr("&Every day at"), _USUAL_HOUR)
         self.only_news = check_box("only news", tr("Only send if something is &new"), False)
