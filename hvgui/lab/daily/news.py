@@ -65,6 +65,8 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
             subject += f" as it was at {_moment_text(read)}"
     if told.was_unread:
         remarks.append("It can be read again.")
+    if not health.rating.is_trouble:
+        remarks.append(health.verdict)  # It says what wasn't checked.
     answer = f"{subject}: {_findings_clause(new, gone, remaining, is_first=is_first)}"
     incidents = night.lines if read else ()
     gone_lines = tuple(

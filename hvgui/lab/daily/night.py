@@ -108,7 +108,7 @@ def _new_lines(history: DatedIncidents, incidents: Sequence[IncidentAccount]) ->
         latest = series.latest
         text = series.sentence(history.clock.dated)
         details = []
-        if latest.kind is IncidentKind.OUTAGE and latest.parts and not (latest.parts[0].reason or doubt_text(latest)):
+        if latest.kind is IncidentKind.OUTAGE and latest.nodes and not (latest.parts[0].reason or doubt_text(latest)):
             details.append(cause_text(latest.parts[0]))
         if len(latest.vms) > 1:
             details.append(f"VMs: {list_names([vm.name for vm in latest.vms], _MAX_NAMED_VMS)}.")

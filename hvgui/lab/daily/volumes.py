@@ -17,7 +17,9 @@ def volume_lines(cluster: Cluster) -> tuple[ReportLine, ...]:
     """Return a line for each place, the most urgent first."""
     places = [(volume.name, StoragePlace(volume.id)) for volume in cluster.volumes.values()]
     if cluster.is_standalone:
-        places += [(drive.name, StoragePlace.on_drive(drive)) for drive in cluster.node_drives.values()]
+        places += [
+            (drive.name.removesuffix(":"), StoragePlace.on_drive(drive)) for drive in cluster.node_drives.values()
+        ]
     places.sort(key=lambda named: -_used_share(cluster, named[1]))
     lines = (_line(cluster, name, place) for name, place in places)
     return tuple(sorted(lines, key=lambda line: (-line.rating.rank, _days_or_never(line))))
