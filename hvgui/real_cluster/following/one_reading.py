@@ -64,7 +64,7 @@ class Followed(NamedTuple):
     is_practice: bool
     now_ms: int
     trouble: str
-    """Why its reading may not be current."""
+    """Why the last reading may not be current."""
 
 
 def followed_report(followed: Followed, on_progress: Callable[[float], None]) -> DailyReport:

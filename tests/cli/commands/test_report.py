@@ -19,14 +19,15 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.lab.importing.recorded import read_recording
+from hvgui.real_cluster.following import one_reading
 from hvgui.real_cluster.following.session import WAITING_FOR_REPORT, FollowedSession
+from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.requests.nodes.failures import PowerOnNode
-from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.long_form import short_or_long
-from tests.harness.real_cluster.counted_cluster import CountedCluster
 from tests.harness.real_cluster.mornings import NO_ANSWER, LoggedSource, Mornings, few_vms
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer
+from tests.harness.real_cluster.scripted_cluster import AsSteppedSource, ScriptedCluster
 
 QUIET = "PRACTICE: no new findings, and no VM was down"
 PHONE_LINES, PHONE_COLUMNS = 30, 45
@@ -278,17 +279,23 @@ def test_names_stay_text_in_the_page(tmp_path: Path, monkeypatch, capsys) -> Non
 
 
 @pytest.mark.thorough
-@pytest.mark.release
-@needs_powershell
-def test_report_waits_for_the_collector_and_the_logs(mornings: Mornings, tmp_path: Path) -> None:
-    cluster = CountedCluster(tmp_path, 1, 2)
-    mornings.make_source = cluster.source
-    with cluster.as_windows():
-        report = mornings.report()
-    assert report["answer"].startswith("LARGE: ")
+def test_reading_through_powershell_waits_for_slow_logs(mornings: Mornings, monkeypatch: pytest.MonkeyPatch) -> None:
+    scripted = ScriptedCluster(mornings.simulated)
+    scripted.delay_ms = lambda question: 40_000 * (question.part is Part.EVENTS)
+
+    def pass_time(text: str, _share: float) -> None:
+        if text != "Connecting":
+            scripted.pass_seconds(1)
+
+    monkeypatch.setattr(one_reading, "_WAIT_SECONDS", 0.02)
+    # The source's time passes on this thread, and may run far ahead of the session's.
+    for patience in ("_ANSWER_PATIENCE_MS", "_LOGS_PATIENCE_MS"):
+        monkeypatch.setattr(one_reading, patience, DAY_MS)
+    with one_reading.todays_reading(AsSteppedSource(scripted), mornings.recording, pass_time) as reading:
+        assert reading == mornings.recording
     assert not read_recording(mornings.recording).record.gaps.is_partial
     with Recording.open(mornings.recording) as recording:
-        assert recording.log_excerpts()
+        assert len({excerpt.node for excerpt in recording.log_excerpts()}) == 4
 
 
 @pytest.mark.thorough

@@ -75,7 +75,7 @@ OPPOSITES: dict[str, str] = {
 """Commands that reverse another one."""
 _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
 
-_ONLY_WHILE_FOLLOWING = frozenset({"file.allow-changes", "file.steps"})
+_ONLY_WHILE_FOLLOWING = frozenset({"file.allow-changes", "file.steps", "file.daily-report"})
 
 _IS_IN_STATE_TO_END: dict[str, Callable[[Cluster, Ref], bool]] = {
     "vm.start": lambda cluster, ref: not cluster.vms[ref.vm].state.holds_memory,

@@ -233,6 +233,7 @@ MENU_BAR: dict[str, Layout] = {
             "file.connect",
             "file.allow-changes",
             "file.steps",
+            "file.daily-report",
             "file.read-cluster",
             "file.read-again",
             "file.readings",
