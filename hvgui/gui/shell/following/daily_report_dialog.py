@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING
 import platformdirs
 import shiboken6
 from msgspec.structs import replace
-from PySide6.QtWidgets import QDialog, QPlainTextEdit, QWidget
+from PySide6.QtWidgets import QDialog, QPlainTextEdit, QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.delivery.addresses import EXAMPLE, AddressError, read_addresses, save_addresses
+from hvgui.exchange.delivery.addresses import AddressError, read_addresses, save_addresses
 from hvgui.exchange.delivery.message import report_message
 from hvgui.exchange.delivery.scheduled_task import DailyTask, task_powershell
 from hvgui.exchange.files.file_status import path_exists
@@ -50,6 +50,7 @@ if TYPE_CHECKING:
 
 _ADDRESS_LINES = 5
 _USUAL_HOUR = 6.0
+_PLACEHOLDER = "mailto://relay.example.com?from=hv@example.com&to=it@..."
 
 
 def addresses_path(recording: Path) -> Path:
@@ -63,7 +64,8 @@ class DailyReportDialog(FormDialog):
     def __init__(self, parent: QWidget | None, bridge: Bridge, session: FollowedSession, recording: Path) -> None:
         self.addresses = with_name(QPlainTextEdit(tabChangesFocus=True), "report addresses")
         self.addresses.setProperty("role", "field")
-        self.addresses.setPlaceholderText(EXAMPLE)
+        self.addresses.setPlaceholderText(_PLACEHOLDER)
+        self.addresses.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.hour = hour_of_day("report time", tr("&Every day at"), _USUAL_HOUR)
         self.only_news = check_box("only news", tr("Only send if something is &new"), False)
         self.outcome = WrappedLabel(name="address outcome")
