@@ -2,9 +2,10 @@
 
 $knownParents = @{}  # by node and path, the file that a disk was found to build on
 
-function Assert-OwnFiles($VM, [string] $Verb, $Drive = @(Get-AllDrives $VM), [string[]] $Kept) {
+function Assert-OwnFiles($VM, [string] $Verb, $Drive = @(Get-AllDrives $VM), [string[]] $Kept, [switch] $AsIfOff) {
+    # With -AsIfOff, it may run before the step that stops the VM.
     $files = @(Get-OwnFiles $VM @($Drive | Where-Object { $Kept -notcontains $_.Path }))
-    Assert-Unshared $VM $files $Verb
+    Assert-Unshared $VM $files $Verb -AsIfOff:$AsIfOff
 }
 
 function Assert-OwnCheckpoints($VM) {
@@ -16,22 +17,22 @@ function Assert-OwnState($VM) {
     Assert-Unshared $VM $discarded 'discard'
 }
 
-function Assert-Unshared($VM, [string[]] $Path, [string] $Verb) {
+function Assert-Unshared($VM, [string[]] $Path, [string] $Verb, [switch] $AsIfOff) {
     # On another node, a local path means another file.
     $local = @($Path -like '?:*' -notlike '?:\ClusterStorage\*')
     $shared = @($Path | Where-Object { $local -notcontains $_ })
-    if ($local) { Assert-Unused $local -On $VM.ComputerName -Except $VM -Verb $Verb }
-    if ($shared) { Assert-Unused $shared -Except $VM -Verb $Verb }
+    if ($local) { Assert-Unused $local -On $VM.ComputerName -Except $VM -Verb $Verb -AsIfOff:$AsIfOff }
+    if ($shared) { Assert-Unused $shared -Except $VM -Verb $Verb -AsIfOff:$AsIfOff }
 }
 
-function Assert-Unused([string[]] $Path, [string[]] $On, $Except, [string] $Verb = 'delete') {
+function Assert-Unused([string[]] $Path, [string[]] $On, $Except, [string] $Verb = 'delete', [switch] $AsIfOff) {
     if ($isSearchDone) { return }
     # Opening every disk again for each merge of a night would take hours. A deletion is worth it.
     # A merge only takes files out of a chain, so a remembered one still has all that are needed.
     if ($Verb -eq 'delete') { $knownParents.Clear() }
     # Nothing valid builds on a file that a running VM writes to.
     $keepsData = 'move', 'change' -contains $Verb
-    $written = @(if ($keepsData -and "$($Except.State)" -eq 'Running') { $Except | Get-VMHardDiskDrive | ForEach-Object { $_.Path } })
+    $written = @(if ($keepsData -and -not $AsIfOff -and "$($Except.State)" -eq 'Running') { $Except | Get-VMHardDiskDrive | ForEach-Object { $_.Path } })
     $mayBeParent = [bool] @($Path | Where-Object { $written -notcontains $_ })
     # After a move, a child can be connected to its parent again.
     $canLose = $mayBeParent -and $Verb -ne 'move'

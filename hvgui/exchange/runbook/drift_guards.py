@@ -13,7 +13,7 @@ from hvgui.cluster.records.gaps import OptionalSetting, RecordFact, Topic
 from hvgui.cluster.records.snapshots import shown, shown_base
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import NetworkAdapter
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import Fact, source_of
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.automatic_checkpoints import has_made_up_name
@@ -41,7 +41,7 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms import settings
-from hvgui.requests.vms.lifecycle import ResetVm
+from hvgui.requests.vms.lifecycle import ResetVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.resize import ResizeVm
@@ -62,9 +62,13 @@ def drift_guards(request: Request, cluster: Cluster) -> list[Guard]:
         return []
     if not has_id(cluster, vm) or not cluster.nodes[vm.owner].is_up:
         return []
-    # The first attempt of a runbook may have changed some of these values.
-    guards = [guard._replace(line=on_first_attempt(guard.line)) for guard in _COMPARISONS.of(request, cluster, vm)]
+    guards = [_only_at_first(guard) for guard in _COMPARISONS.of(request, cluster, vm)]
     return [Guard(vm_into_variable(cluster, vm)), *guards] if guards else []
+
+
+def _only_at_first(guard: Guard) -> Guard:
+    """The first attempt of a runbook may have changed the value that is compared."""
+    return guard._replace(line=on_first_attempt(guard.line)) if guard.compared else guard
 
 
 def _same(subject: str, reading: str, expected: Expected, how: str = "") -> Guard:
@@ -199,9 +203,16 @@ def _has_old_checkpoints(_request: Request, cluster: Cluster, vm: VirtualMachine
         yield Guard(base_id_guard(vm), compared=f"The checkpoint that {vm.name} is based on")
 
 
+@_COMPARISONS.register(StartVm)
+def _is_still_saved(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
+    """A start from off has risks of its own, such as that for the disks that build on the VM's."""
+    if vm.state is VmState.SAVED:
+        yield _same(f"The state of {vm.name}", "$vm.State", "Saved")
+
+
 @_COMPARISONS.register(ResetVm)
 def _was_not_just_reset(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     """A colleague may have reset the same hanging VM, which no reading has shown yet."""
     if not vm.is_booting:
-        is_young = f"$vm.Uptime.TotalSeconds -lt {JUST_STARTED_SECONDS}"
+        is_young = f"-not $isRepeated -and $vm.Uptime.TotalSeconds -lt {JUST_STARTED_SECONDS}"
         yield Guard(stop_if(is_young, f"{vm.name} has just been restarted."))

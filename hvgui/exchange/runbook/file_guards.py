@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage.file_users import disk_files, real_path
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.runbook.file_obstacles import own_chain_obstacles, search_obstacles
+from hvgui.exchange.runbook.file_obstacles import KEEPING_VERBS, own_chain_obstacles, search_obstacles
 from hvgui.exchange.runbook.guard import Declared, Guard
 from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.guards import file_is_gone, value_is
@@ -50,6 +50,8 @@ def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: Vi
 
 def own_files_guard(line: str, cluster: Cluster, vm: VirtualMachine, files: Sequence[VirtualDisk], verb: str) -> Guard:
     """Return a line that follows the chains of some files of a VM, and then looks for their other users."""
+    if verb in KEEPING_VERBS and vm.state is not VmState.RUNNING:
+        line += " -AsIfOff"
     return Guard(line, (*own_chain_obstacles(vm, files), *search_obstacles(cluster, vm, files, verb)))
 
 

@@ -17,6 +17,8 @@ from hvgui.cluster.values.windows_paths import file_name_of, is_on_share
 from hvgui.exchange.runbook.guard import Obstacle, WayPast
 from hvgui.requests.checks.disks.needed_files import FILE_NEEDED, user_names
 
+KEEPING_VERBS = ("move", "change")
+"""What keeps the data of a file. Nothing valid builds on one that a running VM writes to."""
 _UNSEEN_TOPICS = (Topic.DISK_SIZES, Topic.DISK_CHAINS)
 
 
@@ -29,7 +31,7 @@ def search_obstacles(
         return ()
     obstacles = [*_users(cluster, vm, files, verb)]
     is_only_written = vm.state is VmState.RUNNING and not vm.has_checkpoint_file and not vm.snapshots
-    if verb in ("move", "change") and is_only_written:
+    if verb in KEEPING_VERBS and is_only_written:
         return tuple(obstacles)
     is_local = all(file.local_node is not None or file.lun is not None for file in files)
     nodes = [vm.owner] if is_local else [node.id for node in cluster.member_nodes]

@@ -171,7 +171,6 @@ HOST_TEXTS = {
     "After a peak, the guest keeps the memory that was added. The balloon gives it back to the node.": (
         "After a peak, the guest keeps the memory that was added. The balloon gives it back to the host."
     ),
-    "The node's free memory is assumed, because {reason}.": "The host's free memory is assumed, because {reason}.",
     "A unique ID can only be in the cluster once.": "A unique ID can only be on the host once.",
     "{vm} is already in this cluster, with the same unique ID.": (
         "{vm} is already on this host, with the same unique ID."

@@ -15,6 +15,7 @@ from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.vm_settings import CheckpointType, DeviceKind, HostDevice, MemorySettings, StopAction
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.plan import code_of
+from hvgui.exchange.runbook.role_refresh import REFRESH
 from hvgui.exchange.runbook.standalone import StandaloneSteps
 from hvgui.exchange.runbook.steps import step_of
 from hvgui.requests.checks.vms.automatic_checkpoints import HAS_AUTOMATIC_BASE
@@ -156,7 +157,7 @@ def _taking_first(*given: Request, is_flag_read: bool, has_device: bool = False)
 def test_vm_that_cannot_be_saved_is_only_turned_off_on_its_new_base(is_flag_read: bool, real: MockCluster) -> None:
     rehearsal = _taking_first(is_flag_read=is_flag_read, has_device=True)
     run = _run(real, rehearsal, skipsPreflight=True)
-    assert (run.code, run.commands) == (0, ["Checkpoint-VM", "Stop-VM", "Restore-VMSnapshot"]), run.said
+    assert (run.code, run.commands) == (0, ["Checkpoint-VM", "Stop-VM", "Restore-VMSnapshot", REFRESH]), run.said
     assert _real_checkpoints(real) == [1, 2]
     assert _run(real, rehearsal, skipsPreflight=True, ignores="Checkpoint-VM").commands == ["Checkpoint-VM"]
 
@@ -167,7 +168,7 @@ def test_new_checkpoint_and_saved_memory_have_to_fit_together(is_flag_read: bool
     settings = (SetAutomaticActions(OFF, stop=StopAction.SHUT_DOWN), SetCheckpointType(OFF, CheckpointType.STANDARD))
     rehearsal = _taking_first(*settings, is_flag_read=is_flag_read)
     memory_bytes = rehearsal.before["vms"][OFF]["memory"]["Startup"]
-    for share, commands in ((1.5, []), (2.5, ["Checkpoint-VM", "Save-VM", "Restore-VMSnapshot"])):
+    for share, commands in ((1.5, []), (2.5, ["Checkpoint-VM", "Save-VM", "Restore-VMSnapshot", REFRESH])):
         for disk in rehearsal.before["disks"].values():
             disk["SharedVolumeInfo"][0]["Partition"]["FreeSpace"] = int(share * memory_bytes)
         run = _run(real, rehearsal, skipsPreflight=True)

@@ -58,7 +58,7 @@ CASES: dict[str, tuple[Request, tuple[Request, ...]]] = {
 def test_script_finds_its_disk(name: str, real: MockCluster) -> None:
     step, given = CASES[name]
     rehearsal = rehearsed(_record(), step, given=given)
-    real.begin(rehearsal.before, rehearsal.script, rehearsal.profile)
+    real.begin(rehearsal.before, rehearsal.script, rehearsal.profile, hasDelegation=True)
     run = real.run(**rehearsal.answers)
     assert run.code == 0, run.said
     assert run.commands

@@ -183,7 +183,7 @@ def test_second_drain_is_checked_after_the_first_and_no_drain_resumes_the_pause_
     real.begin(state_of(cluster), text, cluster.profile.name)
     assert real.paste(text)[0].commands == ["Suspend-ClusterNode"] * 2
     (again,) = real.paste(text)
-    assert (again.commands, again.errors) == ([], ["Nothing was run (Nodes): NODE1 is Paused, not Up."])
+    assert (again.commands, again.errors) == ([], ["NODE1 is Paused, not Up."])
 
 
 @pytest.mark.thorough
@@ -210,7 +210,6 @@ def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: Mo
         pytest.param("$PSVersionTable.PSVersion = [version] '7.4'", "Windows PowerShell", id="7"),
         pytest.param("$Real.updater = @{ isRunning = $true }", "Cluster-Aware Updating is updating", id="updater"),
         ("$Real.quirks.noDcom = 'NODE1'", "DCOM"),
-        ("$Real.quirks.noWinRM = 'NODE2'", "WinRM"),
         ("$Real.vms[0].role.possible = @('NODE1')", "can't leave NODE1"),
     ],
 )

@@ -28,7 +28,7 @@ _ONLY_READS = re.compile("(Get|Test|Where|Select|Sort|Measure|Join|Out|Read|Writ
 _GUARDED_BY_STEP = {
     "Remove-Item": "Assert-(Unused|OwnFiles|EmptyFolder)",
     "Compare-VM": "Assert-NoPlannedVM",
-    "New-VM Rename-VM": "Get-VMCount|^$",
+    "New-VM Rename-VM": "Get-VMCount|'Name' \\$vm.Name '(?i:test01)'|^$",
     "New-Volume": "Get-PoolDisk",
     "Add-VMHardDiskDrive": "Assert-(NoDiskFile|UsableFile)",
     "Remove-VMScsiController": "drives on SCSI controller",

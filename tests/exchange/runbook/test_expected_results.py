@@ -6,6 +6,7 @@ import pytest
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.exchange.runbook.role_refresh import REFRESH
 from hvgui.exchange.runbook.standalone import StandaloneSteps
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
@@ -39,7 +40,7 @@ def test_requests_made_together_stop_only_at_a_command_without_effect(ignored: s
     if ignored == "nothing":
         assert run.errors == []
     else:
-        assert run.commands[-1] == ignored
+        assert [command for command in run.commands if command != REFRESH][-1] == ignored
         assert "', not '" in run.errors[0]
 
 

@@ -38,8 +38,8 @@ def run_without(real, request, path, first=""):
     [RevertVm(OFF), ApplySnapshot(OFF, 1), DeleteSnapshot(OFF, 1), EXPAND, DeleteVm(OFF, True), DeleteVm(OFF, False)],
     ids=repr,
 )
-def test_missing_file_only_keeps_a_vm_from_being_deleted(step, real):
-    assert run_without(real, step, ON_VOLUME) is not isinstance(step, DeleteVm)
+def test_file_that_is_gone_stops_no_step(step, real):
+    assert run_without(real, step, ON_VOLUME)
 
 
 CAUSES = {
@@ -61,10 +61,10 @@ def test_file_only_counts_as_missing_if_its_volume_is_online_without_it(cause, r
     assert run_without(real, RevertVm(OFF), path, first) is is_passed
 
 
-def test_each_node_is_asked_once_and_then_only_for_the_file_without_an_answer(real):
+def test_nodes_open_their_own_files_and_are_then_asked_only_for_the_file_without_an_answer(real):
     more_disks = '$Real.vms[2].drives += 1..9 | ForEach-Object { @{ slot = "SCSI 0:$_"; file = "D:\\$_.vhdx" } }'
     assert run_without(real, RevertVm(OFF), ON_VOLUME, more_disks)
-    assert real.do("$global:DiskQueries") == 3
+    assert real.do("$global:DiskQueries") == 1
 
 
 def test_host_finds_its_own_missing_file_without_winrm(real):

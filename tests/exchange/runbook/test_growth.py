@@ -36,7 +36,8 @@ def test_disk_is_expanded_and_never_shrunk(real: MockCluster) -> None:
     assert real.state()["sizes"] == found.after["sizes"] != found.before["sizes"]
     assert "The new size of data.vhdx" in start(real, found, ignores="Resize-VHD").said
     run = start(real, found, "foreach ($path in @($Real.sizes.Keys)) { $Real.sizes[$path] = 9GB }")
-    assert (run.code, run.commands) == (0, [])
+    assert (run.code, run.commands) == (1, [])
+    assert "The size of data.vhdx is" in run.said
 
 
 @pytest.mark.thorough

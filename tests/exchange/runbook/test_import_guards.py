@@ -118,6 +118,9 @@ def test_export_on_a_share_is_copied_by_this_computer(real: MockCluster, rehears
     state["files"]["shared"] = {path.replace(EXPORT_FOLDER, share): content for path, content in files.items()}
     real.begin(state, rehearsal.script, rehearsal.profile, skipsPreflight=True)
     run = real.run(ExportFolder=share)
+    assert (run.commands, "constrained delegation" in run.said) == ([], True)
+    real.begin(state, rehearsal.script, rehearsal.profile, skipsPreflight=True, hasDelegation=True)
+    run = real.run(ExportFolder=share)
     assert run.code == 0, run.said
     assert any(path.startswith(f"{FOLDER}\\") for path in real.state()["files"]["shared"])
 

@@ -58,7 +58,7 @@ def night() -> Rehearsed:
 
 
 def test_transcript_has_install_and_restart_apart(night: Rehearsed, real: MockCluster) -> None:
-    run = start(real, night, {"Work": "Update-Node"}, restartSeconds=400)
+    run = start(real, night, {"Work": "Update-Node"}, restartSeconds=400, isInstant=True)
     assert (run.code, run.commands) == (0, [DRAIN, "work", RESTART, RESUME] * 2), run.said
     found = night_of(real.state()["transcript"])
     assert found is not None
@@ -72,7 +72,7 @@ def test_transcript_has_install_and_restart_apart(night: Rehearsed, real: MockCl
 def test_operator_installs_without_work_also_in_a_continued_run(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, answer="")
     assert run.code == 1 and RESTART not in run.commands, "no restart until the installation is confirmed"
-    assert start(real, night, fails=RESUME, restartSeconds=400, byHand="$Real.seconds += 500").code == 1
+    assert start(real, night, fails=RESUME, restartSeconds=400, isInstant=True, byHand="$Real.seconds += 500").code == 1
     first = real.state()["transcriptPath"]
     real.do("$Real.quirks.fails = ''; $Real.seconds += 1200")
     assert real.run(From=4).code == 0
@@ -92,12 +92,12 @@ def test_script_asks_before_a_drain_if_the_rest_does_not_fit(night: Rehearsed, r
     check_powershell(planned.script, "2025")
     work, node = {"Work": "Update-Node"}, [DRAIN, "work", RESTART, RESUME]
     assert start(real, planned, work).commands == node * 2
-    late = start(real, planned, work, restartSeconds=400)
+    late = start(real, planned, work, restartSeconds=400, isInstant=True)
     assert (late.code, late.commands) == (1, [*node, "by hand"]), late.said
     assert "but the window has 2 min left" in late.said and "The step changed nothing" in late.said
     assert "the window has 2 min left" in real.run(From=5, **work).said, "a continued run has the same window"
     assert real.run(From=5, WindowMinutes=30, **work).code == 0
-    anyway = start(real, planned, work, restartSeconds=400, answer="go")
+    anyway = start(real, planned, work, restartSeconds=400, isInstant=True, answer="go")
     assert (anyway.code, anyway.commands) == (0, [*node, "by hand", *node])
 
 
@@ -175,7 +175,12 @@ def test_vms_move_back_after_the_repair(real: MockCluster) -> None:
 def test_upgrade_of_a_batch_installs_once_and_adds_both(real: MockCluster) -> None:
     found = rehearsed(generate_cluster(5, 5, PROFILES["2022"]), UpgradeNodes((NODE1, NODE2), at_once=2, **TIMES))
     assert [step.duration for step in found.runbook.steps[1:]] == ["2 min", "1 min"]
-    run = start(real, found, byHand="$Real.nodes.Values.ForEach({ $_.BuildNumber = 26100 }); $Real.seconds += 3000")
+    run = start(
+        real,
+        found,
+        byHand="$Real.nodes.Values.ForEach({ $_.BuildNumber = 26100 }); $Real.seconds += 3000",
+        isInstant=True,
+    )
     evict, add = "Remove-ClusterNode", "Add-ClusterNode"
     assert (run.code, run.commands) == (0, [DRAIN, DRAIN, evict, evict, "by hand", add, add]), run.said
     night = night_of(real.state()["transcript"])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.records.storage import Controller
+from hvgui.exchange.runbook.role_refresh import REFRESH
 from hvgui.requests.failover.high_availability import RefreshRole
 from hvgui.requests.migration.storage_migration import MoveStorage
 from tests.harness.engine.storage_labs import VOLUME2
@@ -61,14 +62,14 @@ def test_two_files_of_one_name_stop_a_whole_move(real: MockCluster) -> None:
 
 def test_a_move_below_the_limit_goes_ahead(real: MockCluster) -> None:
     run = _run(real, _WHOLE, f"{_OTHER_MOVE}; {_NODE}.settings.MaximumStorageMigrations = 2")
-    assert (run.code, run.commands) == (0, ["Move-VMStorage"]), run.said
+    assert (run.code, run.commands) == (0, ["Move-VMStorage", REFRESH]), run.said
 
 
 @pytest.mark.parametrize(("move", "reason"), [(_WHOLE, "expects its configuration"), (_ONE_DISK, "that it needs")])
 def test_a_role_that_has_kept_the_old_paths_fails_the_step(move: MoveStorage, reason: str, real: MockCluster) -> None:
     only_on_volume1 = f"{_VM}.drives[1].file = 'C:\\ClusterStorage\\Volume1\\data.vhdx'"
-    run = _run(real, move, only_on_volume1 if move.only else "", keepsRole=True)
-    assert (run.code, run.commands) == (1, ["Move-VMStorage"])
+    run = _run(real, move, only_on_volume1 if move.only else "", keepsRole=True, ignores=REFRESH)
+    assert (run.code, run.commands) == (1, ["Move-VMStorage", REFRESH])
     assert reason in run.said
 
 

@@ -66,7 +66,8 @@ function Invoke-Paste([string] $Text, [int[]] $FailingGuards) {
         $global:ErrorActionPreference = 'Continue'
         try { $result = Invoke-Statements $statements } finally { $global:ErrorActionPreference = 'Stop' }
         if (-not $number) { $result.leftovers += @(Get-Session).Where({ -not $session.Contains($_) -and $_ -ne 'Drained' }) }
-        $isChanged = [bool] @($global:Log -ne 'guard fails')
+        # Setting a property isn't logged.
+        $isChanged = [bool] @($global:Log -ne 'guard fails') -or $Text -cmatch '\.[A-Z]\w+ = '
         $result
     }
 }

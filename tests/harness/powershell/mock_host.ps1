@@ -99,7 +99,7 @@ function Get-VM($Id, [string] $ComputerName) {
 
 function Select-DiskFile($Files, [string[]] $Path, [string] $OnError) {
     foreach ($wanted in $Path) {
-        $found = @($Files | Where-Object { $_.Path -eq $wanted })
+        $found = @($Files | Where-Object { $_.Path -eq $wanted.Replace('[[]', '[') })
         if ($found) { $found[0] }
         elseif ($OnError -ne 'SilentlyContinue') { throw (New-HostError InvalidParameter InvalidArgument) }
     }

@@ -151,7 +151,7 @@ function Get-Drives($Vm, [int] $Above, [int] $Number) {
 }
 
 function Get-VHD($Path) {
-    foreach ($file in $Path) {
+    foreach ($file in @($Path).ForEach({ $_.Replace('[[]', '[') })) {
         $base, $parent = ($file -replace '_\d+-\d+\.avhdx$', '.vhdx'), ''
         if ($file -match '_(\d+)-\d+\.avhdx$') {
             $above = $Real.vms.Where({ $_.drives.file -contains $base })[0].checkpoints.Where({ $_.Id -eq $Matches[1] })[0]

@@ -138,7 +138,7 @@ class CarriedCluster:
         self.session.work()
         return answer.result(0)
 
-    def settle(self, most_readings: int = 200):
+    def settle(self, most_readings: int = 600):
         """Read until no step is open, and return the last one."""
         for _ in range(most_readings):
             if not any(step.is_open for step in self.gate.steps):

@@ -103,8 +103,8 @@ def test_a_change_that_no_reading_has_seen_keeps_the_command_unsent(carried, scr
     [
         ("add disk", {"fails": "Add-VMHardDiskDrive"}, StepCause.ERROR, "Add-VMHardDiskDrive was refused."),
         ("start", {"ignores": "Start-VM"}, StepCause.WRONG_RESULT, f"{TWIN_NAME} (8) is Offline, not Online."),
-        # Killed after the role was added, and before it has its priority and is started.
-        ("import", {"interruptAt": 5}, StepCause.NO_EFFECT, ""),
+        # Killed after the role was added, and before it has its priority and is started. No job shows its end.
+        ("import", {"interruptAt": 5}, StepCause.STOPPED_WAITING, ""),
     ],
 )
 def test_a_step_that_goes_wrong_says_why(carried, script, kind, quirks, cause, error):

@@ -152,9 +152,7 @@ def test_real_step_has_the_guards_of_a_copy_and_its_own_copy_has_all_that_it_sen
     assert is_block(proposal.pasted)
     assert step_lines(proposal.pasted)[-len(sent) :] == sent
     (copy,) = StandaloneSteps(cluster).of(requests_in_lab([proposal.request], _as_read(cluster)))
-    # A runbook starts a VM that is off or saved. A step only starts it from the state that was confirmed.
-    of_confirmed_state = ["Assert-Value"] if kind == "start" else []
-    assert _guard_names(proposal.step) == [*_guard_names(copy), *of_confirmed_state]
+    assert _guard_names(proposal.step) == _guard_names(copy)
 
 
 def _as_read(cluster):

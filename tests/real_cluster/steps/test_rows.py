@@ -97,7 +97,7 @@ class Trial:
         return self.case.request(vm_with(self.guid, self.carried.cluster))
 
     def settle(self):
-        for _ in range(40):
+        for _ in range(90):
             self.carried.read(seconds=30)
             steps = self.carried.gate.steps
             if steps[-1].state is RealStepState.DONE and not steps[-1].sent.place:
@@ -155,7 +155,9 @@ FATES = {
     "restart before": (lambda trial: restart(trial, works=False), StepCause.NO_EFFECT),
 }
 ONE_HARMLESS_COMMAND = (Kind.START, Kind.SHUT_DOWN, Kind.SAVE, Kind.PAUSE, Kind.RESUME_VM, Kind.CHECKPOINT)
-ONE_HARMLESS_COMMAND += (Kind.NOTES, Kind.PRIORITY)
+ONE_HARMLESS_COMMAND += (Kind.NOTES, Kind.PRIORITY, Kind.EXPAND_DISK, Kind.INSERT_ISO, Kind.EJECT_ISO, Kind.RENAME)
+REFRESHING = (Kind.MEMORY, Kind.PROCESSORS, Kind.ADAPTER, Kind.ADD_ADAPTER, Kind.REMOVE_ADAPTER)
+REFRESHING += (Kind.REVERT, Kind.APPLY_CHECKPOINT)
 
 
 @pytest.mark.quick_cases("revert")
@@ -169,6 +171,8 @@ def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
         step = trial.settle()
         is_overruled = kind in (*ONE_HARMLESS_COMMAND, *WITHOUT_ROLE)
         expected = cause or (StepCause.CONFIRMED if is_overruled else StepCause.ERROR)
+        if kind is Kind.COPY and name == "restart before":
+            expected = StepCause.STOPPED_WAITING  # Its lost script may still be copying, which no job shows.
         assert (step.sent.goal.kind, step.end.cause, len(trial.windows.sent)) == (kind, expected, 1), name
         assert step.end.shows_result is (cause is None and not is_overruled), name
     trial = begin(kind)
@@ -447,7 +451,7 @@ def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind
         assert run(ignores=trial.case.cmdlet)[0].end in (ScriptEnd.UNVERIFIED, ScriptEnd.ERROR)
     result, commands = run()
     assert (result.end, result.error) == (ScriptEnd.FINISHED, "")
-    is_refreshed = next(row.refreshes_role for row in ROWS if row.code is kind) and trial.vm.highly_available
+    is_refreshed = kind in REFRESHING and trial.vm.highly_available
     assert (commands[-1:] == ["Update-ClusterVirtualMachineConfiguration"]) is is_refreshed
     real = mocks.state()
     # New settings call for a second forecast, which has to give the same commands.

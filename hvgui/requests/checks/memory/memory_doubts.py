@@ -30,7 +30,8 @@ def _why_sizes_are_assumed(cluster: Cluster, vm: VirtualMachine) -> str:
     if source_of(cluster, Topic.VM_STATES, vm).is_stand_in:
         return f"{vm.name} is assumed to be off. Its state wasn't read, so it may be running."
     if vm.assigned_bytes and (gap := doubt_on_free_memory(cluster, vm.owner)):
-        return f"The node's free memory is assumed, because {gap_clause(cluster, gap)}."
+        owner = "host" if cluster.is_standalone else "node"
+        return f"The {owner}'s free memory is assumed, because {gap_clause(cluster, gap)}."
     return ""
 
 

@@ -72,7 +72,7 @@ $Commands += @{
         if ($b.ParentPath) { $Real.parents[$path], $Real.sizes[$path] = $b.ParentPath, $Real.sizes[$b.ParentPath] }
     }
     'Get-VHD' = {
-        $global:DiskQueries += 1
+        if ($global:RunsOn -eq 'PC') { $global:DiskQueries += 1 }
         if ($b.ComputerName) { $null = Get-Server $b.ComputerName[0] }
         foreach ($path in @($b.Path | ForEach-Object { Resolve-DiskPath $_ })) {
             Assert-ReachesShare $path $b
