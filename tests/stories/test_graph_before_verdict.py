@@ -13,8 +13,10 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model import job_forecast
+from hvgui.gui.model.objects import vm_ref
 from hvgui.lab.forecasts import preview
 from hvgui.requests.core.problems import Problem
 from tests.harness.window.migrate_dialog import is_judged, open_migrate_dialog
@@ -58,6 +60,29 @@ def test_sketch_has_the_lines_and_figures_of_the_forecast_but_no_color(user: New
     assert all(np.array_equal(sketch.values[metric], line) for metric, line in whole.values.items())
 
 
+@pytest.mark.parametrize("command", ["vm.move-storage", "vm.expand-disk", "vm.memory"])
+def test_other_dialogs_sketch_too(user: Newcomer, monkeypatch, command: str) -> None:
+    stages = []
+    take_answer = job_forecast.JobForecast._on_answer
+
+    def note_stage(forecast, answer) -> None:
+        take_answer(forecast, answer)
+        stages.append(forecast.stage)
+
+    monkeypatch.setattr(job_forecast.JobForecast, "_on_answer", note_stage)
+    user.app.window.services.run_command(command, refs=(vm_ref(user.vm("APP02").id),))
+    dialog = user.sees(JobDialog)
+    sketches = watch_sketches(dialog)
+    if command == "vm.memory":
+        user.types("Startup", "10 GB")
+    user.until(lambda: dialog.job.draft.requests)
+    user.reads_forecast(dialog)
+
+    assert stages[-2:] == [job_forecast.ForecastStage.SKETCHED, job_forecast.ForecastStage.JUDGED]
+    assert all((brief.rating, brief.code) == (Rating.UNKNOWN, PENDING) for _, brief in sketches)
+    assert dialog.brief().code != PENDING
+
+
 @pytest.mark.parametrize(("size", "rating"), [("20 GB", Rating.GOOD), ("20 TB", Rating.WARNING)])
 def test_early_press_only_starts_a_job_that_turns_green(user: Newcomer, qtbot, size: str, rating: Rating) -> None:
     user.right_clicks("APP02", "Add disk...")
@@ -86,11 +111,13 @@ def test_early_press_only_starts_a_job_that_turns_green(user: Newcomer, qtbot, s
 
 
 @pytest.mark.parametrize(("is_green", "sketches"), [(True, False), (False, True)])
-def test_early_press_in_migrate_follows_the_final_color(user: Newcomer, qtbot, is_green: bool, sketches: bool) -> None:
+def test_early_press_in_migrate_follows_the_final_color(
+    user: Newcomer, qtbot, monkeypatch, is_green: bool, sketches: bool
+) -> None:
+    monkeypatch.setattr(job_forecast, "SKETCH_FROM_VMS", 0 if sketches else 10_000)
     user.right_clicks("APP02" if is_green else "DC01", "Live migrate...")
     dialog = user.sees(MigrateDialog)
     job = dialog.job
-    job.forecast.sketches = sketches
     user.selects("Target node", "HOST3")
     user.reads_forecast(dialog)
     colors = []
@@ -141,11 +168,13 @@ def test_draft_that_only_the_engine_refuses_is_red_with_that_reason(
 
 
 @pytest.mark.parametrize("sketches", [True, False])
-def test_draft_keeps_its_judgment_while_another_vm_gets_its_lines(user: Newcomer, qtbot, sketches: bool) -> None:
+def test_draft_keeps_its_judgment_while_another_vm_gets_its_lines(
+    user: Newcomer, qtbot, monkeypatch, sketches: bool
+) -> None:
+    monkeypatch.setattr(job_forecast, "SKETCH_FROM_VMS", 0 if sketches else 10_000)
     vms = (user.vm("APP02").id, user.vm("WEB01").id)
     dialog = open_migrate_dialog(user.app.window, user.bridge, vms, TaskKind.LIVE_MIGRATION, None)
     job = dialog.job
-    job.forecast.sketches = sketches
     qtbot.waitUntil(lambda: is_judged(dialog))
     judgment = dialog.brief().lead
     stages = set()

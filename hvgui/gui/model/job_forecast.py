@@ -53,7 +53,7 @@ class ForecastStage(enum.Enum):
 class JobForecast(QObject):
     """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request.
 
-    If it `sketches`, a new question is answered twice: first with its lines and figures, and then with its harm.
+    In a large cluster, a new question is answered twice: first with its lines and figures, and then with its harm.
     """
 
     changed = Signal()
@@ -69,7 +69,6 @@ class JobForecast(QObject):
         """The latest answer. It stays while a newer one is calculated, so that the graph doesn't flicker."""
         self.is_seen = True
         """False while its dialog is minimized. Time alone then doesn't renew it."""
-        self.sketches = False
         self._question: PreviewQuestion | None = None
         self._why_failed = ""
         self._held_seconds: float | None = None
@@ -165,7 +164,7 @@ class JobForecast(QObject):
         has_lines = self.is_current and self.preview is not None and self.preview.migrating == question.migrating
         # After a failure, the card keeps saying so until there is a whole answer.
         awaits_lines = not has_lines and self.stage is not ForecastStage.FAILED
-        is_sketch = self.sketches and is_large and bool(question.requests) and awaits_lines
+        is_sketch = is_large and bool(question.requests) and awaits_lines
         return self._bridge.session.preview(replace(question, is_sketch=is_sketch))
 
     def _on_outdated(self) -> None:

@@ -36,8 +36,6 @@ _STAGES = {
 class WritingJob(Job[D]):
     """Base class of Add disk, Import and Move storage. What it measures has no part in its `phase`."""
 
-    draws_before_verdict = True
-
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         self.written: WrittenSoFar | None = None
         """None unless the job was sent as a real step that has something to write."""
