@@ -16,7 +16,7 @@ from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model import job_forecast
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.lab.forecasts import preview
 from hvgui.requests.core.problems import Problem
 from tests.harness.window.migrate_dialog import is_judged, open_migrate_dialog
@@ -60,7 +60,7 @@ def test_sketch_has_the_lines_and_figures_of_the_forecast_but_no_color(user: New
     assert all(np.array_equal(sketch.values[metric], line) for metric, line in whole.values.items())
 
 
-@pytest.mark.parametrize("command", ["vm.move-storage", "vm.expand-disk", "vm.memory"])
+@pytest.mark.parametrize("command", ["vm.move-storage", "vm.expand-disk", "vm.memory", "node.drain"])
 def test_other_dialogs_sketch_too(user: Newcomer, monkeypatch, command: str) -> None:
     stages = []
     take_answer = job_forecast.JobForecast._on_answer
@@ -70,7 +70,9 @@ def test_other_dialogs_sketch_too(user: Newcomer, monkeypatch, command: str) -> 
         stages.append(forecast.stage)
 
     monkeypatch.setattr(job_forecast.JobForecast, "_on_answer", note_stage)
-    user.app.window.services.run_command(command, refs=(vm_ref(user.vm("APP02").id),))
+    vm = user.vm("APP02")
+    ref = node_ref(vm.owner) if command.startswith("node") else vm_ref(vm.id)
+    user.app.window.services.run_command(command, refs=(ref,))
     dialog = user.sees(JobDialog)
     sketches = watch_sketches(dialog)
     if command == "vm.memory":
