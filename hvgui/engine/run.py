@@ -289,8 +289,7 @@ def _work_out_consequences(world: World, sink: Sink, should_stop: Callable[[], b
     if pending.share_storage:
         pending.share_storage = False
         storage_io.share(world)
-    if world.flows.has_other_jobs:
-        guest_traffic.follow_jobs(world)
+    guest_traffic.follow_jobs(world)
     if world.cluster.operations.running:
         operations.end_finished(world)
     if world.undelivered_events:

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-import pytest
+from random import Random
 
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.sources import Source
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state import guest_traffic
 from hvgui.engine.state.world import Recorder
+from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 
 _MB = 1e6
@@ -95,3 +100,32 @@ def test_emulated_adapter_takes_no_more_than_its_100_mbit() -> None:
     assert _rate_of_migration(lab.world) == pytest.approx(_link_rate(lab) - 12.5 * _MB)
     lab.run_until_idle()
     assert metrics_sample(lab.world).vm_sent_bytes_per_second[0] == pytest.approx(12.5 * _MB)
+
+
+def test_guests_lose_their_share_when_clients_leave_the_network() -> None:
+    lab = _migrating_beside(30)
+    (network,) = lab.world.cluster.networks.values()
+
+    lab.world.cluster.put(replace(network, role=NetworkRole.CLUSTER_ONLY))
+    guest_traffic.follow_jobs(lab.world)
+
+    assert lab.world.guest_flows == {}
+
+
+@pytest.mark.quick_cases("1")
+@pytest.mark.parametrize("seed", range(1, 11))
+def test_following_the_changed_links_finds_what_a_look_at_all_does(seed: int) -> None:
+    dice = Random(seed)
+    vms = (static_vm(f"V{number}", "ABC"[number % 3], 1, 'load = { network = "9 MB/s" }') for number in range(6))
+    world = lab_of(nodes_of("ABC").replace("10 Gbit", "1 Gbit") + "".join(vms)).world
+    seen = set()
+    for _ in range(25):
+        run.apply(world, LiveMigrate(dice.randrange(6), dice.randrange(3)), Recorder())
+        run.advance_to(world, world.now_ns + dice.choice((1, 2, 7)) * 10**9, Recorder())
+        all_seen = world.fork()
+        all_seen.flows.followed_access = None
+        guest_traffic.follow_jobs(all_seen)
+
+        assert world.guest_flows == all_seen.guest_flows
+        seen.add(frozenset(world.guest_flows))
+    assert len(seen) > 2
