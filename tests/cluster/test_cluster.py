@@ -8,6 +8,7 @@ import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
@@ -175,3 +176,35 @@ def test_free_memory_of_all_nodes_matches_each_node() -> None:
     )
     cluster = Cluster(msgspec.structs.replace(record, nodes=nodes))
     assert cluster.free_bytes() == {node: cluster.free_bytes_on(node) for node in cluster.nodes}
+
+
+def test_attached_files_follow_the_disks_in_each_copy() -> None:
+    def with_files(number: int, *paths: str):
+        vm = small_vm(number)
+        return replace(vm, disks=tuple(replace(vm.disks[0], path=path) for path in paths))
+
+    cluster = Cluster(small_record((with_files(0, "A", "Shared"), with_files(1, "Shared"))))
+    assert {path for _, path in cluster.attached_files} == {"a", "shared"}
+    copy = cluster.fork()
+
+    copy.put(with_files(0, "B"))
+    assert {path for _, path in copy.attached_files} == {"b", "shared"}
+    copy.remove_vm(VmId(1))
+
+    assert {path for _, path in copy.attached_files} == {"b"}
+    assert {path for _, path in cluster.attached_files} == {"a", "shared"}
+
+
+@pytest.mark.parametrize("assigned_bytes", [0, GIB, 9 * GIB])
+def test_quick_change_of_memory_equals_a_whole_one(assigned_bytes: int) -> None:
+    record = small_record(VMS, 3)
+    # Without SLAT, each VM that holds memory costs its node a little more.
+    nodes = tuple(replace(node, processor=replace(node.processor, slat=False)) for node in record.nodes)
+    quick, whole = (Cluster(replace(record, nodes=nodes)) for _ in range(2))
+    revision = quick.memory_changes
+
+    quick.put_assigned(VmId(1), assigned_bytes)
+    whole.put(replace(VMS[1], assigned_bytes=assigned_bytes))
+
+    assert (quick.free_bytes(), quick.drain_changes()) == (whole.free_bytes(), whole.drain_changes())
+    assert quick.memory_changes > revision

@@ -13,8 +13,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import BalancerLevel
 from hvgui.cluster.records.settings import MigrationSettings
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply, is_quiet
@@ -123,6 +124,11 @@ def test_live_migration_needs_few_calls() -> None:
     assert calls.total() / VMS <= 720, "about 713 today, of which 16 find the guests' share of the link"
 
 
+def _put_whole_vm(cluster: Cluster, vm: VmId, assigned_bytes: int) -> VirtualMachine:
+    cluster.put(replace(cluster.vms[vm], assigned_bytes=assigned_bytes))
+    return cluster.vms[vm]
+
+
 @pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -143,4 +149,5 @@ def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypat
     monkeypatch.setattr("hvgui.requests.checks.migration.migration_checks.is_open_to_all", lambda *_: False)
     monkeypatch.setattr(Cluster, "put_alike", Cluster.put)
     monkeypatch.setattr(Cluster, "put_progress", Cluster.put)
+    monkeypatch.setattr(Cluster, "put_assigned", _put_whole_vm)
     assert lived() == quick

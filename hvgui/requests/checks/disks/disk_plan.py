@@ -10,8 +10,6 @@ import math
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from functools import cached_property
-from operator import attrgetter
 
 import msgspec
 from msgspec.structs import replace
@@ -449,11 +447,7 @@ class DiskPlan:
         return None
 
     def _file_exists(self, key: DiskKey) -> bool:
-        return key in self.cluster.detached_disks or key in self._attached_files
-
-    @cached_property
-    def _attached_files(self) -> frozenset[DiskKey]:
-        return attached_files(self.cluster)
+        return key in self.cluster.detached_disks or key in self.cluster.attached_files
 
     def _parent_problems(self) -> Iterator[Problem]:
         children = {disk.parent.lower(): disk for disk in self.made if disk.parent}
@@ -570,7 +564,7 @@ def free_disk_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = 
     stem = f"{as_file_name(vm.name)}-disk"
     lower_stem = stem.lower()
     # A VM of the same name has the same folder.
-    paths = [disk.path for disk in _disks_of_all_vms(cluster) if lower_stem in disk.path.lower()]
+    paths = [path for _, path in cluster.attached_files if lower_stem in path]
     paths += [path for _, path in cluster.detached_disks]
     names = [*paths, *taken, *(disk.name for disk in vm.disks)]
     pattern = re.compile(rf"(?:^|\\){re.escape(stem)}(\d{{1,{MAX_NAME_DIGITS}}})(?!\d)", re.IGNORECASE)
@@ -580,25 +574,6 @@ def free_disk_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = 
         if numbered := pattern.search(name):
             highest = max(highest, int(numbered[1]))
     return f"{stem}{highest + 1}"
-
-
-def attached_files(cluster: Cluster) -> frozenset[DiskKey]:
-    """Return the files of all VMs and their snapshots. Dialogs ask several times, so the last answer is kept."""
-    disks = _disks_of_all_vms(cluster)
-    cached_disks, files = _AttachedFilesCache.entry
-    if disks != cached_disks:
-        files = frozenset(map(attrgetter("key"), disks))
-        _AttachedFilesCache.entry = (disks, files)
-    return files
-
-
-class _AttachedFilesCache:
-    """The last answer of `attached_files`, with the disks that it was made from.
-
-    Both are in one tuple, so that a thread never sees the disks of one answer with the files of another.
-    """
-
-    entry: tuple[object, frozenset[DiskKey]] = (None, frozenset())
 
 
 def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:

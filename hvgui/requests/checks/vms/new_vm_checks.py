@@ -43,7 +43,6 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, one_line
 from hvgui.requests.checks.disks.disk_plan import (
     Home,
-    attached_files,
     home_name,
     overcommitted_text,
     overcommitted_warning,
@@ -303,7 +302,7 @@ def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
 
 
 def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
-    attached = attached_files(cluster)
+    attached = cluster.attached_files
     names = Counter(disk.path.lower() for disk in all_disks(machine))
     own_paths = {disk.path.lower() for disk in all_disks(machine)}
     for disk in all_disks(machine):
@@ -333,7 +332,7 @@ def _has_parent(cluster: Cluster, disk: VirtualDisk, own_paths: Iterable[str]) -
 
 def files_of(cluster: Cluster) -> set[DiskKey]:
     """Return every virtual disk file in the cluster: of VMs, of their snapshots, and detached ones."""
-    return {*cluster.detached_disks, *attached_files(cluster)}
+    return {*cluster.detached_disks, *cluster.attached_files}
 
 
 def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
