@@ -79,6 +79,8 @@ class Input(enum.Enum):
     RELEASE = "release"
     MIGRATION_SPEED = "migration speed"
 
+    __hash__ = object.__hash__  # Looked up for each VM, and that of enums is written in Python.
+
     @property
     def title(self) -> str:
         """Return the name for tables: `VM memory`."""

@@ -12,7 +12,8 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.state import record_updates
-from hvgui.requests.failover_rules.placement import place_resting
+from hvgui.requests.failover_rules.placement import Placement, place_resting
+from hvgui.requests.failover_rules.reasons import LASTING_CODES, OfflineCode
 from hvgui.requests.failover_rules.rooms import PlainRooms
 
 if TYPE_CHECKING:
@@ -39,7 +40,14 @@ def move_from_removed_nodes(world: World, rooms: PlainRooms) -> None:
 
 def move_to_best_node(world: World, vm: VirtualMachine, rooms: PlainRooms | None = None) -> None:
     """Give an offline VM another owner, if there is one for it."""
-    node = best_node(world, vm, rooms=rooms)
+    refused = world.refused_moves(vm)
+    if (Placement, vm.owner) in refused:
+        return
+    placement = place_resting(world.cluster, vm, world.silent_nodes, rooms or world.new_rooms())
+    why = placement.reason
+    if why is not None and why.code is OfflineCode.NO_NODE and why.refusals.codes <= LASTING_CODES:
+        refused.add((Placement, vm.owner))
+    node = placement.node
     if node is not None and node != vm.owner:
         record_updates.change_owner(world, record_updates.with_temporary_owner(vm, node))
         if rooms is not None:
@@ -55,4 +63,4 @@ def best_node(
     world: World, vm: VirtualMachine, without: Iterable[NodeId] = (), rooms: PlainRooms | None = None
 ) -> NodeId | None:
     """Return the best owner for an offline VM. A saved one needs a compatible processor."""
-    return place_resting(world.cluster, vm, {*world.silent_nodes, *without}, rooms or world.new_rooms())
+    return place_resting(world.cluster, vm, {*world.silent_nodes, *without}, rooms or world.new_rooms()).node

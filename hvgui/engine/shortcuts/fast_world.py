@@ -6,11 +6,14 @@ from typing import Self
 
 from msgspec.structs import asdict
 
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.engine.shortcuts import lasting_refusals
 from hvgui.engine.shortcuts.disk_growth import QuietGrowth
 from hvgui.engine.shortcuts.lazy_processor_shares import FastGuests
 from hvgui.engine.shortcuts.load_samples import SamplesAhead
 from hvgui.engine.shortcuts.memory_forecast import FastMemory
 from hvgui.engine.shortcuts.storage_layout import FastLayoutReader
+from hvgui.engine.state.in_progress import RefusedMoves
 from hvgui.engine.state.world import World
 from hvgui.requests.failover_rules.rooms import Rooms
 
@@ -34,6 +37,9 @@ class FastWorld(World, kw_only=True, eq=False):
 
     def new_rooms(self) -> Rooms:
         return Rooms(self.cluster)
+
+    def refused_moves(self, vm: VirtualMachine, /) -> RefusedMoves:
+        return lasting_refusals.refused_moves(self.cluster, vm)
 
     def drop_caches(self) -> None:
         self.guests.drop_caches()

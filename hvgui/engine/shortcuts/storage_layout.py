@@ -14,7 +14,7 @@ from operator import attrgetter
 import numpy as np
 from msgspec.structs import astuple
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_for_state
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.physics.storage import StorageLayout
@@ -24,6 +24,8 @@ from hvgui.engine.state.disk_layout import GuestDisks, LayoutReader, read_guest_
 _USE_OF_DISK = attrgetter("slot", "volume", "lun", "away", "contents", "shared")
 """All that a layout and its readers use of a disk."""
 _NEVER_READ = (-1, -1, -1)
+_guest_disks_of_state = remembered_for_state(read_guest_disks)
+"""Each trial begins with a copy of the same state."""
 
 
 class FastLayoutReader(LayoutReader):
@@ -53,7 +55,7 @@ class FastLayoutReader(LayoutReader):
                 return self._known
             guest_disks = self._known[0]
         else:
-            guest_disks = read_guest_disks(cluster)
+            guest_disks = _guest_disks_of_state(cluster)
             self._compared_disks = guest_disks.disks
         layout = read_layout(cluster, guest_disks)
         for value in astuple(layout):

@@ -49,6 +49,11 @@ class DrainKind(enum.Enum):
     """Live migration; then the cluster service stops, until the quarantine is over."""
 
 
+RefusedMoves = set[tuple[type, NodeId]]
+"""What is refused to a VM, whatever else is migrating: a type of request with its target, or `Placement` with the node
+that it can't leave while it's offline."""
+
+
 class Drain(msgspec.Struct, frozen=True, gc=False):
     """The drain of a node."""
 

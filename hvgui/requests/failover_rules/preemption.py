@@ -16,8 +16,9 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.memory.memory_files import first_without_room
 from hvgui.requests.checks.migration.host_rules import device_problems
-from hvgui.requests.checks.storage.storage_checks import joint_save_problems, save_room_problems
+from hvgui.requests.checks.storage.storage_checks import bytes_to_save, joint_save_problems, save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
 from hvgui.requests.failover_rules.reasons import WhyOffline
 from hvgui.requests.failover_rules.refusals import refusal_of
@@ -74,6 +75,10 @@ class RoomMaking(ABC):
     @abstractmethod
     def save(self, giving: Sequence[VirtualMachine], vm: VirtualMachine, node: NodeId, /) -> None:
         """Begin to save the VMs of a node that give way to a VM."""
+
+    def consider(self, candidate: VirtualMachine, /) -> VirtualMachine:
+        """Return a VM of which it's checked next whether it can be saved. A subclass may take note of it."""
+        return candidate
 
     def is_for(self, vm: VmId) -> bool:
         """Return whether other VMs are being preempted for this one."""
@@ -195,7 +200,7 @@ class RoomMaking(ABC):
             # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
             lacks_bytes = vm.memory_bytes - rooms.free_bytes(node) + min(0, promised_bytes)
             lower_vms = takewhile(partial(_is_below, best_priority), preemptable)
-            victims = _choose_victims(cluster, vm, lower_vms, lacks_bytes)
+            victims = _choose_victims(cluster, vm, map(self.consider, lower_vms), lacks_bytes)
             is_coming = lacks_bytes <= 0 and bool(unneeded_victims)  # Saves in progress will free enough.
             if (victims or is_coming) and not refusal_of(cluster, (vm,), node, max(lacks_bytes, vm.memory_bytes)):
                 best = (node, victims)
@@ -259,6 +264,10 @@ def _choose_victims(
         if lacks_bytes <= 0:
             break
         if candidate.id in earlier_vms or not _can_be_saved(cluster, candidate):
+            continue
+        # If its saved state took the room of the VM's memory file, it would start again and be saved without end.
+        saved_bytes = bytes_to_save(cluster, (*victims, candidate))
+        if saved_bytes and first_without_room(cluster, (vm,), saved_bytes):
             continue
         if not victims or not joint_save_problems(cluster, (*victims, candidate)):
             victims.append(candidate)

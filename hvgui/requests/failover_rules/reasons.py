@@ -49,6 +49,14 @@ class RefusalCode(enum.Enum):
     __hash__ = object.__hash__  # Looked up for each VM and node, and that of enums is written in Python.
 
 
+LASTING_CODES = frozenset(
+    {
+        *(RefusalCode.NOT_A_MEMBER, RefusalCode.DRAINING, RefusalCode.NODE_STATE, RefusalCode.SAVES_POWER),
+        *(RefusalCode.NOT_POSSIBLE_OWNER, RefusalCode.NO_SWITCH, RefusalCode.LOCAL_FILE, RefusalCode.BOUND_DEVICE),
+    }
+)
+"""The refusals that only depend on the VM and on the records of the nodes, and not on where other VMs are."""
+
 _REFUSAL_WORDS = {
     RefusalCode.NO_HEARTBEATS: "no heartbeats",
     RefusalCode.NOT_A_MEMBER: "not in the cluster",

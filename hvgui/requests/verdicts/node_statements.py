@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_for_state
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
@@ -47,7 +47,8 @@ def cpu_shares_of(cluster: Cluster, sample: MetricsSample | None) -> CpuShares |
     return {node: float(shares[node]) for node in cluster.nodes if node < len(shares)}
 
 
-def usual_cpu_shares(cluster: Cluster) -> dict[NodeId, float]:
+@remembered_for_state
+def usual_cpu_shares(cluster: Cluster) -> CpuShares:
     """Return what each node and its running VMs need on average, as a share of its logical processors."""
     wanted = dict.fromkeys(cluster.nodes, 0.0)
     for node in cluster.up_nodes:

@@ -9,11 +9,18 @@ import pytest
 
 from hvgui import Lab, RefusedError
 from hvgui.cluster import cluster as cluster_module
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview, preview_from
 from hvgui.lab.what_if import trial
+from hvgui.requests.checks.disks.disk_plan import NewDisk
+from hvgui.requests.failover_rules import restarts
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.storage.disks import AddDisks
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
+
+SPARE = static_vm("SMALL", "A", 2) + static_vm("LOW", "B", 6, 'priority = "low"')
 
 
 def tight_lab(seed: int) -> Lab:
@@ -57,6 +64,7 @@ def test_results_are_the_same_without_the_cache(seed: int, monkeypatch: pytest.M
     monkeypatch.setattr(
         cluster_module.Cluster, "_answers", property(lambda _: cluster_module._Answers(), lambda *_: None)
     )
+    monkeypatch.setattr(cluster_module.Cluster, "similar_states", property(lambda _: [], lambda *_: None))
     assert answers_along(seed) == shared
 
 
@@ -79,3 +87,21 @@ def test_drafts_for_one_state_get_the_answers_that_each_would_get_alone(seed: in
 
     assert len({repr(answer.harm) for answer in alone}) > 2, "the drafts must differ"
     assert [(answer.harm, answer.tasks) for answer in in_a_row] == [(answer.harm, answer.tasks) for answer in alone]
+
+
+def test_another_disk_size_gets_its_own_answer_without_another_failover(monkeypatch: pytest.MonkeyPatch) -> None:
+    lab = lab_of(nodes_of("ABC", 32, "2025") + "".join(static_vm(node, node, 18) for node in "ABC") + SPARE)
+    lab.run(seconds=1)
+    disks = (NewDisk(DiskKind.FIXED, "more", size_gb * GIB, volume=0) for size_gb in (1, 2, 3))
+    first, *edits = (PreviewQuestion((AddDisks(3, (disk,)),), ()) for disk in disks)
+    alone = [preview(lab.world.fork(), question) for question in edits]
+    failovers, work_out = [], restarts._work_out_restarts
+    monkeypatch.setattr(restarts, "_work_out_restarts", lambda *given: failovers.append(given[1]) or work_out(*given))
+    preview_from(saved_world.snapshot(lab.world), lambda _: None, question=first)
+    assert len(set(failovers)) > 1
+    failovers.clear()
+
+    in_a_row = [preview_from(saved_world.snapshot(lab.world), lambda _: None, question=edit) for edit in edits]
+
+    assert set(failovers) <= {(0,)}, "only the node of the VM that gets the disk"
+    assert [(one.harm, one.consequences) for one in in_a_row] == [(one.harm, one.consequences) for one in alone]

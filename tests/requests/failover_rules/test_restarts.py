@@ -19,10 +19,11 @@ from hvgui.cluster.records.failover import (
 )
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import Lun, LunUse, StoragePath, VirtualDisk
-from hvgui.cluster.records.vm_settings import CurveKind, GuestMemory, Load, LoadCurve, MemorySettings
+from hvgui.cluster.records.vm_settings import CurveKind, GuestMemory, Load, LoadCurve, MemorySettings, StopAction
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.requests.failover_rules.restarts import Restarts, _FailoverOnCopy, restarts_after
+from hvgui.requests.failover_rules.storage_use import StorageWatch
 from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, NODE4, change, change_nodes, cluster_of, vm_on
 from tests.harness.engine.memory_labs import MAKES_NO_ROOM
 
@@ -48,7 +49,9 @@ def course(cluster: Cluster) -> Course:
 
     The rule stops as soon as no VM waits. A VM that no other node may host keeps it going to the end.
     """
-    failover = _FailoverOnCopy(change(cluster.fork(), vm_on(NODE1, 99, 1, possible_owners=(NODE1,), **LOW)), (NODE1,))
+    failover = _FailoverOnCopy(
+        change(cluster.fork(), vm_on(NODE1, 99, 1, possible_owners=(NODE1,), **LOW)), (NODE1,), StorageWatch()
+    )
     failover.run(inf)
     assert all(runs == pytest.approx(boots + BOOT) for boots, runs in failover._started_seconds.values())
     return Course({vm: times[0] for vm, times in failover._started_seconds.items()}, failover._cluster)
@@ -355,3 +358,16 @@ def test_task_of_a_vm_ends_with_its_node() -> None:
 def test_round_without_a_hopeful_vm_costs_no_effort() -> None:
     """VM00 has booted, which frees too little for VM01."""
     assert after(cluster_of(vm_on(NODE1, 0, 20), vm_on(NODE1, 1, 20), nodes=2)).effort == 2
+
+
+@pytest.mark.parametrize(("free_gb", "stopped"), [(25, {}), (26, {1: 0})])
+def test_no_vm_is_saved_into_the_room_that_the_failed_one_needs(free_gb: int, stopped: dict[int, int]) -> None:
+    """The saved state takes 24 GB, and the memory file of the failed VM grows from 6 to 8."""
+    low = vm_on(NODE2, 1, 24, **LOW)
+    low = replace(low, automatic=replace(low.automatic, stop=StopAction.SHUT_DOWN))
+    cluster = cluster_of(dynamic(NODE1, 0, 6, 6), low, nodes=2)
+    change(cluster, cluster.volumes[0], used_bytes=TIB - free_gb * GIB)
+
+    restarts = restarts_after(cluster, (NODE1,), max_effort=100)
+
+    assert (restarts.stopped, 0 in restarts.nodes) == (stopped, bool(stopped))

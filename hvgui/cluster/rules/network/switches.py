@@ -147,8 +147,16 @@ def uncommon_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Ite
             yield switch.name
 
 
+@remembered
+def _has_inner_switch(cluster: Cluster) -> bool:
+    """Most clusters have none, and then no VM has to be looked at."""
+    return any(switch.kind is not SwitchKind.EXTERNAL for switch in cluster.switches.values())
+
+
 def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch, ...]:
     """Return the switches of a VM that connect it only to its own node: internal and private ones."""
+    if not _has_inner_switch(cluster):
+        return ()
     switches = [switch_named(cluster, adapter.switch) for adapter in vm.adapters if adapter.switch]
     if not switches:
         return ()
@@ -161,7 +169,7 @@ def protected_inner_adapters(cluster: Cluster, vm: VirtualMachine) -> list[int]:
 
     The cluster takes their network for disconnected on the target, and fails a live migration (KB 4558514).
     """
-    if not cluster.switches or not vm.highly_available or not protects_networks(cluster.profile):
+    if not _has_inner_switch(cluster) or not vm.highly_available or not protects_networks(cluster.profile):
         return []
     inner = {switch.name for switch in inner_switches(cluster, vm)}
     return [index for index, adapter in enumerate(vm.adapters) if adapter.protected and adapter.switch in inner]

@@ -6,7 +6,7 @@ A VM's old memory file counts as free, and VMs that start together add up. A siz
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -54,9 +54,14 @@ def start_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, 
     return tuple(reserve_warnings(cluster, place, growth_bytes))
 
 
-def first_without_room(cluster: Cluster, vms: Sequence[VirtualMachine]) -> tuple[VirtualMachine, Problem] | None:
-    """Return the first VM that lacks the space to start after those before it, and its refusal."""
-    taken_bytes: dict[StoragePlace, int] = {}
+def first_without_room(
+    cluster: Cluster, vms: Sequence[VirtualMachine], written_bytes: Mapping[StoragePlace, int] | None = None
+) -> tuple[VirtualMachine, Problem] | None:
+    """Return the first VM that lacks the space to start after those before it, and its refusal.
+
+    `written_bytes`: what is written before the first one starts.
+    """
+    taken_bytes = dict(written_bytes or {})
     for vm in vms:
         was_paused = vm.read_fault is ReadFault.NO_ROOM
         if was_paused and (why := without_room(cluster, vm)):

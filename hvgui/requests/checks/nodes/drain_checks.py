@@ -14,6 +14,7 @@ from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, ReadFault, VirtualMachine, VmState
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.similar_states import remembered_for_node
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -140,11 +141,11 @@ def not_clustered(cluster: Cluster, node: NodeId) -> list[VmId]:
     return [vm.id for vm in vms if not vm.highly_available and vm.state.holds_memory]
 
 
-def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
+@remembered_for_node
+def bound_vms(cluster: Cluster, node: NodeId) -> Mapping[VmId, Stay]:
     """Return the clustered VMs that no other node could host however much memory is free.
 
     Reasons are possible owners, processors, virtual switches, local files, affinity rules and the nodes' releases.
-    This is fast, because checks call it repeatedly.
     """
     bound: dict[VmId, Stay] = {}
     stay_by_key: dict[object, Stay | None] = {}
