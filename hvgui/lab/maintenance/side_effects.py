@@ -60,7 +60,7 @@ class SideEffectWatch:
             self._seen_batch = batch
             observes = self._observed_vm_count < _MAX_VMS_OBSERVED
             self._observed_vm_count += len(world.cluster.vms)
-            for warning in self._find_warnings(world.fork(), observes=observes):
+            for warning in self._find_warnings(world.fork(), observes=observes, told=tuple(self._warnings)):
                 self._warnings.setdefault(warning.code, (batch, warning))
 
     def look_at_end(self, world: World) -> None:
@@ -83,7 +83,7 @@ class SideEffectWatch:
             batch, _ = self._warnings[warning.code]
             yield self._as_finding(batch, warning)
 
-    def _find_warnings(self, world: World, *, observes: bool = True) -> list[AfterwardAnswer]:
+    def _find_warnings(self, world: World, *, observes: bool = True, told: Sequence[str] = ()) -> list[AfterwardAnswer]:
         if self._choices.has_failure:
             return []  # It would answer for the failure.
         before = self._start.cluster
@@ -96,7 +96,7 @@ class SideEffectWatch:
         if not observes:
             return warnings_among(answers)
         without_night_at = partial(self._without_night.world_at, is_late=self._is_late)
-        observer = Observer(self._requests, Sides(self._start, world, without_night_at), self._is_late)
+        observer = Observer(self._requests, Sides(self._start, world, without_night_at), self._is_late, told)
         return warnings_among((*answers, *observer.find_in_records((), ())))
 
     def _is_late(self) -> bool:

@@ -64,13 +64,16 @@ class Sides(NamedTuple):
 class Observer:
     """Finds what a lasting job causes beside the margins. The side without the job is only looked at for a suspect."""
 
-    def __init__(self, requests: Sequence[Request], sides: Sides, is_late: Callable[[], bool]) -> None:
+    def __init__(
+        self, requests: Sequence[Request], sides: Sides, is_late: Callable[[], bool], told: Iterable[str] = ()
+    ) -> None:
+        """`told`: the codes of warnings that the caller already has, and needs no more of."""
         self._requests = requests
         self._sides = sides
         self._is_late = is_late
         self._before = sides.start.cluster
         self._after = sides.with_job.cluster
-        self._intended = {kind for request in requests for kind in request.intended_findings}
+        self._intended = {kind for request in requests for kind in request.intended_findings}.union(told)
         self._takes_out_node = any(request.takes_out_node for request in requests)
 
     def find_in_records(self, warnings: Sequence[Remark], moments: Iterable[FullMoment]) -> list[ObservedAnswer]:
