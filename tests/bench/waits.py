@@ -12,7 +12,8 @@ compare with `--against`: two installations take turns, and the ratio is this on
 A row's name is FEATURE/INTERFACE/LAB, and `--only` takes patterns such as `health/*` or `*/window/tight`. Without
 `--only` or `--all`, it measures USUAL less SLOW, which takes about five minutes with `--against`.
 `same` says whether both installations gave the same answer.
-The window's rows use internal names; all others use only commands and the documented API. Linux only.
+The window's rows and `storm` use internal names; all others use only commands and the documented API.
+Linux only.
 """
 
 # ruff: noqa: T201
@@ -109,7 +110,7 @@ class Installation:
 def turns() -> list[tuple[str, str, list[str]]]:
     """Return the interface, the lab and the features of each process."""
     found = [("cli", "none", ["help"]), ("python", "none", ["import"]), ("window", "none", ["start-page"])]
-    found.append(("window", "sample", ["first-screen"]))
+    found += [("python", "none", ["storm"]), ("window", "sample", ["first-screen"])]
     for lab in LABS:
         found += [("cli", lab, [feature]) for feature in commands(lab, 0)]
         found += [("python", lab, PYTHON.split()), ("window", lab, ["first-screen"]), ("window", lab, WINDOW)]

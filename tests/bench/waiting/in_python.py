@@ -7,6 +7,7 @@ from __future__ import annotations
 import inspect
 import os
 import resource
+import sys
 import time
 from contextlib import suppress
 from pathlib import Path
@@ -116,8 +117,17 @@ PYTHON += "memory-busy health capacity what-if three-reports maintenance first-n
 PYTHON += "day 6h-after-crash day-figures"
 
 
+def storm_feature() -> dict:
+    """Return the engine's benchmark of 1,000 migrations on 100 nodes, which needs no lab."""
+    # At the end, so that the other installation keeps its own hvgui.
+    sys.path.append(str(Path(__file__).parents[3]))
+    from workloads import storm
+
+    return {"storm": (lambda: storm(100, 1000, "tcp_ip"), lambda work: work())}
+
+
 def measure_python(name: str, wanted: list[str], limit: int) -> None:
-    features = python_features(name)
+    features = storm_feature() if name == "none" else python_features(name)
     for feature in wanted:
         if child := os.fork():  # No feature finds what another has cached.
             if os.waitpid(child, 0)[1]:

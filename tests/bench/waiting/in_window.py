@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 import time
 from contextlib import suppress
+from itertools import pairwise
 from pathlib import Path
 
 from .inputs import GIB
@@ -41,12 +42,34 @@ DIALOGS = {
     "add-disk": "vm.add-disk",
     "import-vm": "file.import-vm",
     "memory": "vm.memory",
+    "move-storage": "vm.move-storage",
+    "expand-disk": "vm.expand-disk",
 }
+EDITS = {
+    "migrate": ("Target node", None),
+    "add-disk": ("Size", "120 GB"),
+    "import-vm": ("Name", "COPY"),
+    "memory": ("Startup", "3 GB"),
+    "move-storage": ("Move to, best first", None),
+    "expand-disk": ("New size", "130 GB"),
+}
+"""The field, and what is typed into it. None: the next entry of a list is selected."""
 PAGES = ("health", "capacity", "what-if", "validate", "balance", "maintenance")
 _STAGES = ("", "-rest", "-verdict")
 IDLE, BUSY = ([f"{job}{state}{rest}" for job in DIALOGS for rest in _STAGES] for state in ("", "-busy"))
 """Without an ending: the first graph. `-rest`: from there until all else is there. `-verdict`: to the color."""
-WINDOW = ["settle", *IDLE, *PAGES, "what-happened", "idle", "idle-migrate", *BUSY, "day"]
+EDITED = [f"{job}-edit" for job in DIALOGS]
+"""From an edit in an open dialog to its color. Dynamic Memory asks nothing before an edit, so all its rows time one."""
+STALL = "add-disks-stall"
+"""The longest time for which Add disk for `_SEVERAL` VMs keeps the window from responding."""
+_SEVERAL = 50
+WINDOW = ["settle", *IDLE, *EDITED, STALL, *PAGES, "what-happened", "idle", "idle-migrate", *BUSY, "day"]
+_IDLE_SECONDS = 0.5
+"""A program that uses less processor time in five seconds has nothing to do."""
+
+
+class NothingComesError(Exception):
+    """The lab gives a dialog nothing to forecast, as one with a single volume does to Move storage."""
 
 
 class Window:
@@ -97,11 +120,17 @@ class Window:
 
     def until(self, is_done) -> None:
         began, turns = self.used(), 0
+        before = began
         while not is_done():
             self.wait(0.02)
             turns += 1
             if turns % 50 == 0 and (self.used() - began > self.limit or turns > 1000 * self.limit):
                 raise TimeoutError
+            if turns % 250 == 0:
+                now = self.used()
+                if now - before < _IDLE_SECONDS and not self.is_working:
+                    raise NothingComesError
+                before = now
 
     def settle(self) -> None:
         began = before = self.used()
@@ -140,31 +169,77 @@ class Window:
         self.app.bridge.session.skip_to(end)
         self.until(lambda: self.app.bridge.time_ns >= end)
 
-    def forecast(self, job: str, *, needs_verdict: bool = False) -> None:
+    def open(self, job: str, *, needs_verdict: bool = False) -> None:
+        self.main.services.run_command(DIALOGS[job], refs=(self.ref,))
+        self.await_forecast(needs_verdict=needs_verdict)
+
+    def await_forecast(self, *, needs_verdict: bool) -> None:
         def is_shown(forecast) -> bool:
             return forecast.is_current and not (needs_verdict and forecast.is_coming)
 
-        self.main.services.run_command(DIALOGS[job], refs=(self.ref,))
         self.until(lambda: any(hasattr(one, "job") and is_shown(one.job.forecast) for one in self.dialogs()))
+
+    def edit(self, job: str, *, needs_verdict: bool) -> None:
+        from PySide6.QtCore import Qt
+        from PySide6.QtTest import QTest
+        from PySide6.QtWidgets import QWidget
+
+        (dialog,) = self.dialogs()
+        label, text = EDITS[job]
+        field = next(one for one in dialog.findChildren(QWidget) if one.isVisible() and one.accessibleName() == label)
+        earlier = dialog.job.draft.requests
+        if text is None:
+            QTest.keyClick(field, Qt.Key.Key_Down)
+        else:
+            field.selectAll()
+            self.qt.clipboard().setText(text)
+            field.paste()
+        self.until(lambda: dialog.job.draft.requests not in ((), earlier))
+        self.await_forecast(needs_verdict=needs_verdict)
+
+    def longest_stall(self) -> float:
+        from hvgui.gui.model.objects import vm_ref
+
+        def note_turn() -> None:
+            turns.append(time.thread_time())
+
+        refs = tuple(map(vm_ref, sorted(self.app.bridge.cluster.vms)[:_SEVERAL]))
+        turns = [time.thread_time()]
+        self.qt.eventDispatcher().awake.connect(note_turn)
+        self.main.services.run_command(DIALOGS["add-disk"], refs=refs)
+        self.await_forecast(needs_verdict=True)
+        self.settle()
+        self.qt.eventDispatcher().awake.disconnect(note_turn)
+        return max(later - earlier for earlier, later in pairwise(turns))
 
     def measure(self, feature: str) -> float:
         from hvgui.gui.model.objects import Kind, Ref
 
-        needs_verdict = feature.endswith("-verdict")
-        feature = feature.removesuffix("-verdict")
+        is_edit = feature in EDITED
+        needs_verdict = is_edit or feature.endswith("-verdict")
+        feature = feature.removesuffix("-verdict").removesuffix("-edit")
         if feature.endswith("-rest"):
             feature = "settle"
         if feature != "settle":
             self.reset(feature)
+        if feature == STALL:
+            return self.longest_stall()
+        job = feature.removesuffix("-busy")
+        if is_edit or job == "memory":
+            self.open(job)
+            self.settle()
+            began = self.used()
+            self.edit(job, needs_verdict=needs_verdict)
+            return self.used() - began
         if feature.startswith("idle"):  # Five seconds of a running lab.
             if feature == "idle-migrate":
-                self.forecast("migrate")
+                self.open("migrate")
                 self.settle()
             self.app.bridge.session.set_speed(1.0)
             self.app.bridge.session.play()
         began = self.used()
-        if feature.removesuffix("-busy") in DIALOGS:
-            self.forecast(feature.removesuffix("-busy"), needs_verdict=needs_verdict)
+        if job in DIALOGS:
+            self.open(job, needs_verdict=needs_verdict)
         elif feature.startswith("idle"):
             self.wait(5)
             self.app.bridge.session.pause()
@@ -188,6 +263,8 @@ def measure_window(name: str, wanted: list[str], limit: int) -> None:
             seconds, note = window.measure(feature), ""
         except TimeoutError:
             seconds, note = limit, "over the limit"
+        except NothingComesError:
+            seconds, note = None, "nothing to forecast"
         pids = (os.getpid(), *(child.pid for child in multiprocessing.active_children()))
         report(feature, seconds, sum(map(peak_mb, pids)), note=note or f"{len(pids)} processes")
         if folder := os.environ.get("WAITS_PICTURES"):
