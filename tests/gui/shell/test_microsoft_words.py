@@ -118,7 +118,9 @@ def test_first_row_is_what_an_administrator_means(model: PaletteModel) -> None:
 @pytest.mark.thorough
 def test_cmdlet_with_a_name_finds_no_command_for_the_selection(model: PaletteModel) -> None:
     assert "vm.shut-down" in _found(model, "Stop-VM")
-    assert "vm.shut-down" not in _found(model, "Stop-VM -Name SQL01", rows=20)
+    assert _found(model, "Stop-VM -Name SQL01")[0] == "vm.shut-down"
+    assert model.entry(0).is_guess
+    assert model.entry(0).lacks_object
 
 
 def _first_title(model: PaletteModel, typed: str) -> str:

@@ -48,7 +48,7 @@ def test_first_row_is_the_command_on_the_typed_object(window: MainWindow) -> Non
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted
 
 
-def test_unknown_words_are_dropped_when_nothing_matches_all(window: MainWindow) -> None:
+def test_most_words_decide_when_nothing_matches_all(window: MainWindow) -> None:
     palette = CommandPalette(window.registry, window)
     wanted = {
         "add 200 gb disk to sql01": "SQL01: Add disk",
@@ -57,16 +57,37 @@ def test_unknown_words_are_dropped_when_nothing_matches_all(window: MainWindow) 
         "please migrate sql01 to hv03 tonight": "SQL01: Live migrate to HV03",
         "kindly migrte sql01": "SQL01: Live migrate",
         "could you drain hv02": "HV02: Drain... (added by hvgui)",
+        "put hv02 in maintenance mode": "HV02: Drain... (added by hvgui)",
+        "take hv02 out of maintenance": "HV02: Resume",
+        "what happens if hv02 dies": "HV02: Simulate failure",
+        "put sql01 on volume2": "SQL01: Move storage",
         "yonder sql01": "Go to SQL01",
     }
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted
 
 
 @pytest.mark.parametrize("typed", ["shut down zebra7", "please delete zebra7", "add 200 gb disk to zebra7"])
-def test_only_name_is_never_dropped(window: MainWindow, office: ClusterRecord, typed: str) -> None:
+def test_guess_never_acts_on_the_selection(window: MainWindow, office: ClusterRecord, typed: str) -> None:
     window.context.window.reveal(vm_ref(office.vms[0].id))
     rows = _rows(CommandPalette(window.registry, window), typed)
-    assert [row.title for row in rows if isinstance(row, Entry)] == []
+    on_objects = [row for row in rows if isinstance(row, Entry) and row.command.on]
+    assert on_objects
+    assert all(row.lacks_object for row in on_objects)
+
+
+def test_guess_without_a_dialog_is_spelled_out_before_it_runs(
+    window: MainWindow, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    given = []
+    monkeypatch.setattr(window.registry, "give", lambda command, _page: given.append(command.id))
+    palette = CommandPalette(window.registry, window)
+    line = palette.findChild(QLineEdit)
+    _rows(palette, "never shut down sql01")
+
+    QTest.keyClick(line, Qt.Key.Key_Return)
+    assert (given, line.text()) == ([], "SQL01: Shut down")
+    QTest.keyClick(line, Qt.Key.Key_Return)
+    assert given == ["vm.shut-down"]
 
 
 def test_unfinished_target_lists_the_other_nodes(window: MainWindow, office: ClusterRecord) -> None:

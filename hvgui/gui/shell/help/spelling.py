@@ -24,17 +24,6 @@ class Vocabulary:
         """Return whether a word or a part of one is spelled like this."""
         return word.casefold() in self._text
 
-    def without_unknown(self, typed: str) -> list[str]:
-        """Return the text without the words that begin no known word, and then without those that aren't one."""
-        words = typed.casefold().split()
-        beginnings = [word for word in words if self._has_all_parts(word, " {}")]
-        whole_words = [word for word in words if self._has_all_parts(word, " {} ")]
-        return [" ".join(kept) for kept in (beginnings, whole_words) if 0 < len(kept) < len(words)]
-
-    def _has_all_parts(self, word: str, pattern: str) -> bool:
-        """A name such as `web-01` has several parts."""
-        return all(pattern.format(part) in self._text for part in _WORD.findall(word))
-
     def corrected(self, typed: str) -> str:
         """Return the text in lowercase, with each unknown word replaced by the most similar one, if there is one."""
         return _WORD.sub(lambda match: self._nearest(match[0]), typed.casefold())

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 
-from PySide6.QtCore import QEvent, QObject, QPoint, QSize, Qt
+from PySide6.QtCore import QEvent, QObject, QPoint, QSignalBlocker, QSize, Qt
 from PySide6.QtGui import QHideEvent, QKeyEvent
 from PySide6.QtWidgets import QFrame, QLineEdit, QListView, QWidget
 
@@ -17,7 +17,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.availability import availability_of, missing_feature_reason
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen, is_left_out
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.menus.all_commands import COMMANDS
@@ -104,7 +104,8 @@ class CommandPalette(QFrame):
                 self._select(self._list.currentIndex().row() + _MOVES[event.key()])
                 return True
             if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
-                self._run()
+                if not event.isAutoRepeat():
+                    self._run()
                 return True
             if event.key() == Qt.Key.Key_Backspace and not self._line.text():
                 self._ask_for(None)
@@ -175,14 +176,28 @@ class CommandPalette(QFrame):
         entry = self._model.entry(self._list.currentIndex().row())
         if entry is None or entry.reason:
             return
-        if isinstance(entry, Entry) and entry.target is not None:
-            self._run_on(entry, entry.target)
-        elif isinstance(entry, Entry) and entry.lacks_object:
+        if isinstance(entry, ObjectEntry) and self._model.asks_for is not None:
+            entry = self._model.asks_for.on_object(entry.title, entry.ref)
+        if not isinstance(entry, Entry):
+            self._carry_out(entry)
+        elif entry.target is None and entry.lacks_object:
             self._ask_for(entry)
-        elif isinstance(entry, ObjectEntry) and self._model.asks_for is not None:
-            self._run_on(self._model.asks_for, entry.ref)
+        elif entry.is_guess and not entry.opens_dialog:
+            self._spell_out(entry)
+        elif entry.target is not None:
+            self._run_on(entry, entry.target)
+        elif entry.is_guess and entry.kinds and self._registry.context.has_lab:
+            self._run_on(entry, Ref(Kind.CLUSTER))  # Its dialog would propose the selection.
         else:
             self._carry_out(entry)
+
+    def _spell_out(self, guess: Entry) -> None:
+        """Put a guess in the place of the typed words, because it has no dialog in which a mistake would show."""
+        with QSignalBlocker(self._line):
+            self._line.setText(guess.title)
+        self._model.show_only(replace(guess, is_guess=False))
+        self._select(0)
+        self._show_message(tr("Not all words were understood. If this is what you mean, press Enter again."))
 
     def _run_on(self, entry: Entry, ref: Ref) -> None:
         """Select an object, and run the command, list its submenu, or say why the object doesn't allow it."""

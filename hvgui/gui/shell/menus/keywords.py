@@ -90,3 +90,45 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "node.storage-maintenance-off": ("End storage maintenance mode",),
 }
 """Synonyms by command ID."""
+
+
+EVERYDAY_WORDS: dict[str, tuple[str, ...]] = {
+    "vm.live-migrate-ask": ("get off", "relocate", "transfer"),
+    "vm.add-disk": ("add drive", "attach disk", "second disk", "data disk", "add storage"),
+    "vm.expand-disk": ("extend disk", "bigger disk", "larger disk", "bigger drive", "grow drive", "increase disk"),
+    "vm.memory": ("memory", "increase memory", "reduce memory", "add memory"),
+    "vm.move-storage": (
+        "move disks",
+        "move files",
+        "move volume",
+        "migrate storage",
+        "move datastore",
+        "relocate storage",
+    ),
+    "vm.rename": ("name", "change name"),
+    "vm.turn-off": ("kill", "hung", "frozen"),
+    "vm.export": ("back up disk",),
+    "cluster.validate": ("validation",),
+    "vm.settings#processor": ("cores", "CPUs", "vCPUs"),
+    "vm.delete": ("rid", "remove", "decommission"),
+    "vm.shut-down": ("power down", "switch off"),
+    "vm.start": ("bring up", "fire up", "switch on"),
+    "vm.revert": ("restore snapshot", "restore checkpoint", "go back"),
+    "file.import-vm": ("copy",),
+    "node.drain": ("empty", "maintenance", "move everything", "out of service"),
+    "node.resume": (
+        "out of maintenance",
+        "end maintenance",
+        "exit maintenance",
+        "leave maintenance",
+        "unpause",
+        "back service",
+    ),
+    "failure.simulate": ("dies", "goes down", "lose", "break", "pull the plug"),
+    "volume.extend": ("out of space", "full", "bigger", "larger", "add space", "increase"),
+    "cluster.balance": ("spread", "spread load", "even out", "distribute"),
+    "cluster.capacity": ("fit", "headroom", "run out"),
+    "cluster.health": ("wrong", "issues", "warnings", "unhealthy"),
+    "cluster.what-if": ("survive", "redundancy"),
+}
+"""What people call a command in a sentence. These are too vague to find it by themselves."""

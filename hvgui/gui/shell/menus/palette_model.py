@@ -7,7 +7,7 @@ one kind of entry before or after the others that match equally well.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import islice
@@ -34,7 +34,7 @@ from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.help.spelling import Vocabulary
 from hvgui.gui.shell.menus.absent_features import ABSENT_FEATURES, GUIDE_TOPIC
-from hvgui.gui.shell.menus.keywords import KEYWORDS
+from hvgui.gui.shell.menus.keywords import EVERYDAY_WORDS, KEYWORDS
 from hvgui.gui.shell.menus.microsoft_words import cmdlets_of, labels_of
 from hvgui.gui.shell.menus.text_matching import (
     MatchKind,
@@ -44,7 +44,8 @@ from hvgui.gui.shell.menus.text_matching import (
     matching_synonym,
     score,
 )
-from hvgui.gui.shell.menus.typed_orders import readings_of, split_destination, without_fillers
+from hvgui.gui.shell.menus.typed_orders import readings_of, split_destination
+from hvgui.gui.shell.menus.word_ranking import rate_names, stems_of
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -95,11 +96,20 @@ _MAX_ORDERS = 8
 _MIN_GUIDE_LETTERS = 3
 _RANK_OF_ORDER = 2.75
 _RANK_OF_CORRECTED = 3.25
+_RANK_OF_NAMED_GUESS = 3.5
 _RANK_OF_HEADING = 3.75
-_RANK_OF_SHORTENED = 3.9
+_RANK_OF_GUESS = 3.9
 _RANK_OF_MENTION = 5.0
 """Where these stand among the values of `MatchKind`: commands with their object, matches after a typo was corrected,
-pages of the guide with the words in a heading, matches without the unknown words, and other pages."""
+guesses for a named object, pages of the guide with the words in a heading, other guesses, and other pages."""
+_MIN_WORDS_TO_GUESS = 2
+_MAX_NAME_WORDS = 4
+_WEIGHT_OF_NAME = 2.0
+"""A named object counts like a name of a command that was typed in full."""
+_PLACE_WORDS = {Kind.NODE: "migrate", Kind.VOLUME: "move volume"}
+"""What it means if a VM is followed by such an object."""
+_KINDS_WITH_OWN_NAMES = frozenset({Kind.VM, Kind.NODE, Kind.VOLUME, Kind.LUN, Kind.SAN})
+_GUESSES_BEFORE_OBJECT = 2
 
 
 @dataclass(frozen=True)
@@ -124,6 +134,22 @@ class Entry:
     """The object that was typed with the command, and takes the place of the selection."""
     destination: Ref | None = None
     """The node that was typed with a migration."""
+    is_guess: bool = False
+    """Whether it only matches some of the typed words. One of the others may be a name, or a `not`."""
+
+    @property
+    def kinds(self) -> frozenset[Kind]:
+        """The kinds of objects that it acts on, or proposes in its dialog."""
+        return self.command.on or _PROPOSED_KINDS.get(self.key, frozenset())
+
+    @property
+    def opens_dialog(self) -> bool:
+        """Whether nothing happens until the user has confirmed it there."""
+        return self.choice is None and (self.page is not None or "..." in self.command.title)
+
+    def on_object(self, name: str, ref: Ref) -> Entry:
+        """Return the entry for an object that takes the place of the selection."""
+        return replace(self, title=f"{name}: {self.title.partition(': ')[2]}", shortcut="", target=ref)
 
     @property
     def key(self) -> str:
@@ -212,24 +238,98 @@ class PaletteModel(QAbstractListModel):
             titles = {row.title for _, row in close}
             matches = [*close, *(pair for pair in matches if pair[1].title not in titles)]
             pages = pages or self._pages(meant)
-        if not is_found and all(rank[0] >= MatchKind.LETTERS for rank, _ in matches):
-            shorter = self._matches_of_known_words(wanted, meant)
-            titles = {row.title for _, row in shorter}
-            matches = [*shorter, *(pair for pair in matches if pair[1].title not in titles)]
+        if all(rank[0] >= MatchKind.LETTERS for rank, _ in matches):
+            guesses = self._guesses(wanted, meant)
+            titles = {row.title for _, row in guesses}
+            matches = [*guesses, *(pair for pair in matches if pair[1].title not in titles)]
         self._show([row for _, row in sorted((*matches, *pages), key=itemgetter(0))])
 
-    def _matches_of_known_words(self, wanted: str, meant: str) -> list[Ranked]:
-        """Search without the words that no command or object has, such as `give` in `give sql02 more ram`."""
-        vocabulary = self._known_words()
-        # A corrected typo keeps more of what was typed, but can be the wrong word: `live` for `give`.
-        known = (*vocabulary.without_unknown(meant), *vocabulary.without_unknown(wanted))
-        plain = map(without_fillers, (wanted.casefold(), *known))
-        for shorter in dict.fromkeys(filter(None, (*known, *plain))):
-            matches = [(rank, row) for rank, row in self._matches(shorter) if rank[0] < MatchKind.WITHIN]
-            # A dropped word may be the only name, and Enter would then act on the selection instead.
-            if matches and not any(_acts_on_selection(row) for _, row in matches):
-                return [((_RANK_OF_SHORTENED, *rank), row) for rank, row in matches]
-        return []
+    def show_only(self, entry: Entry) -> None:
+        """Show one entry, whatever was searched for."""
+        self.asks_for = None
+        self._show([entry])
+
+    def _guesses(self, wanted: str, meant: str) -> list[Ranked]:
+        """Rank the commands and objects that match most words, such as in `put host3 in maintenance mode`."""
+        if len(wanted.split()) < _MIN_WORDS_TO_GUESS:
+            return []
+        objects, other_words = self._take_names(wanted)
+        # A corrected typo can be the wrong word, such as `live` for `five`, so the rest has the first say.
+        guesses = self._rank_commands(stems_of(other_words), objects)
+        if not guesses and meant != wanted:
+            guesses = self._rank_commands(stems_of(self._take_names(meant)[1]), objects)
+        rows: list[Row] = [self._with_destination(entry, wanted, objects) for entry in guesses]
+        if self._view is not None:
+            pages = (
+                ObjectEntry(tr("Go to {name}", name=name), ref, cell_icon(self._view, ref)) for name, ref in objects
+            )
+            rows[_GUESSES_BEFORE_OBJECT:_GUESSES_BEFORE_OBJECT] = pages
+        rank = _RANK_OF_NAMED_GUESS if _has_own_name(objects) else _RANK_OF_GUESS
+        return [((rank, index), row) for index, row in enumerate(rows)]
+
+    def _take_names(self, wanted: str) -> tuple[list[tuple[str, Ref]], str]:
+        """Return the objects that a sentence names, in its order, and its other words."""
+        words = [word.strip("\"',.?!").removesuffix("'s") for word in wanted.casefold().split()]
+        if self._finder is None or self._view is None:
+            return [], " ".join(words)
+        objects: list[tuple[str, Ref]] = []
+        others = []
+        while words:
+            lengths = range(min(len(words), _MAX_NAME_WORDS), 0, -1)
+            length = next((length for length in lengths if self._finder.named(" ".join(words[:length]))), 1)
+            named = self._finder.named(" ".join(words[:length]))
+            objects += [(name, ref) for name, ref in named if exists(self._view.cluster, ref)]
+            # A network can be called Cluster or Storage, which are words of commands too.
+            if not any(ref.kind in _KINDS_WITH_OWN_NAMES for _, ref in named):
+                others += words[:length]
+            del words[:length]
+        own_names = [(name, ref) for name, ref in objects if ref.kind in _KINDS_WITH_OWN_NAMES]
+        if own_names and own_names[0][1].kind is Kind.VM:
+            others += [_PLACE_WORDS[ref.kind] for _, ref in own_names if ref.kind in _PLACE_WORDS]
+        return list(dict.fromkeys(own_names or objects)), " ".join(others)
+
+    def _rank_commands(self, typed: frozenset[str], objects: Sequence[tuple[str, Ref]]) -> list[Entry]:
+        """Return the best commands. One that acts on objects gets a named one, or else asks for it."""
+        rated = []
+        for entry in self._all:
+            # The words of a page or a choice belong to it alone, and those of its command to all of them.
+            names = (
+                (entry.name, *entry.synonyms, *EVERYDAY_WORDS.get(entry.key, ()))
+                if entry.choice is None
+                else (f"{entry.name} {entry.command.title}", entry.name)
+            )
+            rating = rate_names(typed, names)
+            if not rating or (entry.choice is not None and (entry.kinds or not stems_of(entry.name) & typed)):
+                continue
+            is_part = entry.page is not None or entry.choice is not None
+            guess = replace(entry, is_guess=True)
+            suited = [(place, name, ref) for place, (name, ref) in enumerate(objects) if ref.kind in entry.kinds]
+            for place, name, ref in suited:
+                # The first name is mostly the object, and a later one where it goes.
+                rated.append(((-rating - _WEIGHT_OF_NAME / (1 + place), is_part), guess.on_object(name, ref)))
+            if not suited and not (entry.command.on and _has_own_name(objects)):
+                rated.append(((-rating, is_part), self._without_selection(guess)))
+        best = {entry.title: entry for _, entry in sorted(rated, key=itemgetter(0))}
+        return [self._with_reason(entry) for entry in islice(best.values(), _MAX_ORDERS)]
+
+    def _without_selection(self, entry: Entry) -> Entry:
+        if not entry.command.on or entry.is_missing:
+            return entry
+        can_ask = self._finder is not None and bool(entry.command.on & self._finder.kinds)
+        return replace(entry, lacks_object=True, reason="" if can_ask else tr("Type only the command's name."))
+
+    def _with_reason(self, entry: Entry) -> Entry:
+        if entry.target is None or self.why_unavailable is None:
+            return entry
+        return replace(entry, reason=self.why_unavailable(entry, entry.target))
+
+    def _with_destination(self, entry: Entry, wanted: str, objects: Sequence[tuple[str, Ref]]) -> Entry:
+        """Return a migration with the node that follows `to`."""
+        _, destination = split_destination(wanted)
+        for name, ref in objects if entry.key in MIGRATION_KINDS and entry.target is not None else ():
+            if ref.kind is Kind.NODE and name.casefold() in destination.split():
+                return replace(entry, title=tr("{command} to {node}", command=entry.title, node=name), destination=ref)
+        return entry
 
     def _matches(self, wanted: str) -> list[Ranked]:
         matches = [
@@ -270,8 +370,7 @@ class PaletteModel(QAbstractListModel):
                 objects = self._finder.beginning_with(order.name)[:_MAX_ORDERS]
             kinds = {ref.kind for _, ref in objects}
             for entry in self._all:
-                wanted_kinds = entry.command.on or _PROPOSED_KINDS.get(entry.key, frozenset())
-                if entry.choice is not None or not wanted_kinds & kinds:
+                if entry.choice is not None or not entry.kinds & kinds:
                     continue
                 # The selection has no say in the order.
                 match = _matched(order.command, replace(entry, reason="", lacks_object=False))
@@ -279,9 +378,8 @@ class PaletteModel(QAbstractListModel):
                     continue
                 rank, matched = match
                 for name, ref in objects:
-                    if ref.kind in wanted_kinds:
-                        title = f"{name}: {entry.title.partition(': ')[2]}"
-                        yield (is_completed, *rank), replace(matched, title=title, shortcut="", target=ref)
+                    if ref.kind in entry.kinds:
+                        yield (is_completed, *rank), matched.on_object(name, ref)
 
     def _migrations_to(self, wanted: str) -> Iterator[tuple[tuple[float, ...], Entry]]:
         """Yield the migrations of a search that ends with `to` and a node, or the beginning of one."""
@@ -435,10 +533,8 @@ def _absent_features(wanted: str) -> Iterator[Ranked]:
         )
 
 
-def _acts_on_selection(row: Row) -> bool:
-    if not isinstance(row, Entry) or row.target is not None:
-        return False
-    return bool(row.command.on) or row.key in _PROPOSED_KINDS
+def _has_own_name(objects: Sequence[tuple[str, Ref]]) -> bool:
+    return any(ref.kind in _KINDS_WITH_OWN_NAMES for _, ref in objects)
 
 
 def _icon_of(entry: Row) -> QIcon:

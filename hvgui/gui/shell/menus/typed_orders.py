@@ -8,8 +8,6 @@ from typing import NamedTuple
 _MAX_WORDS = 10
 _LINKING_WORDS = frozenset({"to", "on", "of", "for", "from", "the", "vm", "node", "host", "volume", "-name", "-vmname"})
 """Words before a name, which may or may not belong to the command: `add disk to`, `shut down node`."""
-_FILLER_WORDS = frozenset({"a", "an", "my", "some", "more", "less", "another", "extra", "now", "can", "i", "need"})
-"""Some command has each of them, but in a sentence they don't say which command is meant."""
 
 
 class TypedOrder(NamedTuple):
@@ -33,11 +31,6 @@ def readings_of(wanted: str) -> Iterator[TypedOrder]:
                 command = " ".join((*before, *words[end:]))
                 if command:
                     yield TypedOrder(command, name, is_unfinished=end == len(words))
-
-
-def without_fillers(wanted: str) -> str:
-    """Return a search, which is given in lowercase, without words such as `more`."""
-    return " ".join(word for word in wanted.split() if word not in _FILLER_WORDS)
 
 
 def split_destination(wanted: str) -> tuple[str, str]:
