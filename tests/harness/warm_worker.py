@@ -13,6 +13,7 @@ _MODULES = (
     "forecasts.experiments.comparisons",
     "forecasts.experiments.migration_remedies",
     "forecasts.experiments.migration_trials",
+    "forecasts.experiments.writing_trials",
     "forecasts.preview",
     "forecasts.running.destinations",
     "forecasts.running.job_ends",

@@ -31,7 +31,7 @@ class DiskEffect(enum.Enum):
     """How sure it is that other VMs notice."""
 
     SLOW = enum.auto()
-    """Even the low end of the estimate is slow, and for long."""
+    """Their mean latency, or even the low estimate for some of them, is slow for long."""
     LONGER_WAIT = enum.auto()
     """The estimate can't tell, or it doesn't last long."""
     UNKNOWN = enum.auto()
@@ -66,6 +66,11 @@ class SlowDisks(msgspec.Struct, frozen=True):
         """Return the color of its sentence."""
         return Rating.WARNING if self.effect is DiskEffect.SLOW else NEUTRAL
 
+    @property
+    def duration_text(self) -> str:
+        """For how long the worst of them is slow."""
+        return _format_minutes(self.seconds)
+
     def ended_after(self, seconds: float) -> SlowDisks:
         """Return the effect of a job that was stopped so early."""
         if self.effect is not DiskEffect.SLOW or seconds >= self.seconds:
@@ -90,7 +95,7 @@ class SlowDisks(msgspec.Struct, frozen=True):
         usual = format_wait(self.usual_seconds)
         wait = f"an estimated {format_wait_range(*self.range_seconds)} per I/O, not {usual}"
         if self.effect is DiskEffect.SLOW:
-            slow = f"{vms} may {'have been' if is_over else 'be'} slow for {_format_minutes(self.seconds)}."
+            slow = f"{vms} may {'have been' if is_over else 'be'} slow for {self.duration_text}."
             if is_over:
                 return slow
             return f"{slow} {plural(self.vm_count, 'It', 'They')} {verb} {marked(wait, self.is_assumed)}."

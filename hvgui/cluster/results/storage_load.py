@@ -37,6 +37,12 @@ class StorageLoad(NamedTuple):
     """The part of the job's traffic with which it reads an original."""
 
     @property
+    def slowed_vms(self) -> NDArray[np.intp]:
+        """The IDs in `slowed_vm_bits`."""
+        packed = self.slowed_vm_bits.to_bytes(self.slowed_vm_bits.bit_length() // 8 + 1, "little")
+        return np.flatnonzero(np.unpackbits(np.frombuffer(packed, dtype=np.uint8), bitorder="little"))
+
+    @property
     def bytes_per_second(self) -> float:
         """The traffic of guests and jobs together."""
         return self.guest_bytes_per_second + self.other_job_bytes_per_second + self.job_bytes_per_second

@@ -121,7 +121,7 @@ _STEPS = (
     Suggestion(
         "add disk",
         "Add a disk",
-        "Adds a disk to a VM without shutting it down.",
+        "Adds a disk to a running VM. Try other conditions there shows what slower storage would do.",
         "vm.add-disk#watch",
         _vm_with_data_disk,
         (AddDisks,),

@@ -6,11 +6,22 @@ from collections.abc import Sequence
 from typing import Unpack
 
 from msgspec.structs import replace
-from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRectF, QSize, QStringListModel, Qt, Signal
+from PySide6.QtCore import (
+    QEvent,
+    QModelIndex,
+    QObject,
+    QPersistentModelIndex,
+    QRectF,
+    QSize,
+    QStringListModel,
+    Qt,
+    Signal,
+)
 from PySide6.QtGui import QColor, QHelpEvent, QPainter, QResizeEvent
 from PySide6.QtWidgets import (
     QAbstractItemView,
     QListView,
+    QScrollArea,
     QSizePolicy,
     QStyledItemDelegate,
     QStyleOptionViewItem,
@@ -34,6 +45,7 @@ _Index = QModelIndex | QPersistentModelIndex
 _GAP = 4
 _PADDING = 11
 _BAR_HEIGHT = 6
+_MIN_ROWS = 3
 
 
 class VolumeChooser(QListView):
@@ -47,6 +59,9 @@ class VolumeChooser(QListView):
         self.home: StoragePlace | None = None
         """The place that is selected instead of the best one, until another is chosen."""
         self._max_rows = max_rows
+        self._area: QScrollArea | None = None
+        self._room = 0
+        """The height that the form around it leaves. 0: that isn't known."""
         self._folder = ""
         self._wanted: StoragePlace | None = None
         self._pinned: StoragePlace | None = None
@@ -60,7 +75,7 @@ class VolumeChooser(QListView):
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setVerticalScrollMode(QAbstractItemView.ScrollMode.ScrollPerPixel)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
-        self.clicked.connect(self._keep_choice)
+        self.clicked.connect(self.keep_choice)
 
     @property
     def chosen_option(self) -> VolumeOption:
@@ -144,13 +159,15 @@ class VolumeChooser(QListView):
         # Another node may lack the drive. The files then stay on that node's own storage.
         return rows.get(wanted, rows.get(wanted._replace(drive=""), 0))
 
-    def _keep_choice(self) -> None:
-        self._wanted = self.chosen
+    def keep_choice(self) -> None:
+        """Keep the selected place from now on, even if another one becomes the best."""
+        if self.options:
+            self._wanted = self.chosen
 
     def currentChanged(self, current: _Index, previous: _Index) -> None:
         super().currentChanged(current, previous)
         if current.isValid() and not self._is_offering:
-            self._keep_choice()
+            self.keep_choice()
             self.chosen_changed.emit()
 
     def row_height(self, option: VolumeOption) -> int:
@@ -159,7 +176,34 @@ class VolumeChooser(QListView):
         return lines * max(16, self.fontMetrics().height() + 1) + _BAR_HEIGHT + 22 + _GAP
 
     def sizeHint(self) -> QSize:
-        return QSize(200, sum(map(self.row_height, self.options[: self._max_rows])))
+        heights = [self.row_height(option) for option in self.options]
+        if not self._room:
+            return QSize(200, sum(heights[: self._max_rows]))
+        return QSize(200, min(sum(heights), max(self._room, sum(heights[:_MIN_ROWS]))))
+
+    def fill_room_in(self, area: QScrollArea) -> None:
+        """Take the height that the form in this area leaves, before either of them scrolls."""
+        self._area = area
+        for widget in (area.viewport(), area.widget()):
+            if widget is not None:
+                widget.installEventFilter(self)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Measure again when the form has another size or other rows."""
+        if event.type() in (QEvent.Type.Resize, QEvent.Type.LayoutRequest):
+            self._measure_room()
+        return super().eventFilter(watched, event)
+
+    def _measure_room(self) -> None:
+        form = None if self._area is None else self._area.widget()
+        if self._area is None or form is None or not self.isVisibleTo(form):
+            return
+        viewport = self._area.viewport()
+        needed = form.heightForWidth(viewport.width()) if form.hasHeightForWidth() else form.sizeHint().height()
+        before = self.sizeHint()
+        self._room = max(1, before.height() + viewport.height() - needed)
+        if self.sizeHint() != before:
+            self.updateGeometry()
 
     def minimumSizeHint(self) -> QSize:
         return self.sizeHint()

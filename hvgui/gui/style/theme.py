@@ -191,6 +191,8 @@ QFrame[role="following"] QPushButton { background: transparent; color: #ffffff; 
     padding: 2px 8px; min-height: 0; }
 QFrame[role="following"] QPushButton:hover, QFrame[role="following"] QPushButton:focus { border-color: #ffffff; }
 QFrame[role="strip"] QPushButton, QPushButton[role="side"] { padding: 3px 14px; min-height: 0; }
+QPushButton[role="split left"] { border-top-right-radius: 0; border-bottom-right-radius: 0; }
+QPushButton[role="split right"] { border-top-left-radius: 0; border-bottom-left-radius: 0; padding: 6px; min-width: 0; }
 QPushButton[role="beside links"] { padding: 2px 14px; min-height: 18px; }
 QLabel[role="strong"] { font-weight: 600; }
 QLabel[role="new"] { color: $accent; font-size: ${tag_points}pt; font-weight: 600; border: 1px solid $accent;

@@ -193,9 +193,9 @@ class MessageBanner(QFrame):
         self._steady_lines = lines
         self._arrange()
 
-    def keep_room_for_afterward(self) -> None:
+    def keep_room_for_afterward(self, *, is_kept: bool = True) -> None:
         """Have the height for the row Afterward before its answers have come, so that nothing jumps then."""
-        self._keeps_afterward = True
+        self._keeps_afterward = is_kept
         self._arrange()
 
     def shrink_afterward(self, *, is_only_signs: bool) -> None:

@@ -39,7 +39,7 @@ def without_wide_range(brief: Brief, time_range: TimeRange | None) -> Brief:
     return replace(brief, sentence=sentence)
 
 
-def _link_text(time_range: TimeRange) -> str:
+def narrowing_link(time_range: TimeRange) -> str:
     """Return the link to what narrows a range. Empty: the lab has no record that could keep it."""
     if time_range.guess is Guess.STORAGE_SPEED and time_range.san is None and time_range.drive is None:
         return ""
@@ -87,7 +87,7 @@ class UncertaintyNote(QWidget):
             return
         bridge = self._context.bridge
         is_followed = bridge is not None and bridge.following is not None
-        link_text = _link_text(time_range)
+        link_text = narrowing_link(time_range)
         explanation = time_range.explanation
         if is_followed and (link_text or time_range.depends_on_odx):
             explanation += " " + _how_to_narrow_while_following(time_range.guess)

@@ -12,13 +12,13 @@ from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.brief import PROMISE, Brief, RedundancyNote, Remark
 from hvgui.cluster.results.eviction import Eviction
 from hvgui.cluster.results.harm import NO_HARM, NO_ROOM_MEANWHILE, NOT_FORECAST, Harm, HarmKind, VmHarm
-from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM, clients_brief, with_color_of_harm
+from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, HARM, clients_brief, led_by_harm, with_color_of_harm
 from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS, DiskEffect, SlowDisks
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import nanoseconds
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 
 READY = Brief("It works", Rating.GOOD)
 RISK = Remark(Rating.WARNING, "A is full.", "memory", "A")
@@ -213,7 +213,7 @@ def test_harm_of_several_vms_begins_with_the_first_and_ends_with_the_last():
     assert answers.led_by_harm(READY, pauses).sentence == "VM0 and VM1 would pause after about 1 min"
     stops = _harm(_vm(0, seconds=60.0), _vm(1))
     assert answers.led_by_harm(READY, stops, 0).sentence == "VM0 and VM1 are down"
-    assert answers.led_by_harm(READY, stops, nanoseconds(45)).sentence == "VM0 and VM1 are down"
+    assert answers.led_by_harm(READY, stops, nanoseconds(45)).sentence == "VM0 is down"
     assert answers.led_by_harm(Brief("Copying", Rating.IN_PROGRESS), stops, 0).outcome == "Copying."
 
 
@@ -286,3 +286,12 @@ def test_statement_without_a_short_form_keeps_its_forecast_or_else_its_sentence(
     reasons = answers.reasons_of_job(told, Assessment((link,), n_minus_1="no"), [], "Then")
     assert [reason.text for reason in reasons] == [link.forecast]
     assert answers.remarks_on_job(Assessment((replace(link, forecast=""),)))[0].text == link.sentence
+
+
+def test_of_vms_that_restart_in_turn_only_the_one_that_is_down_is_called_so() -> None:
+    turns = (VmHarm(VmId(turn), f"APP{turn}", HarmKind.STOP, turn * 60 * NANOSECONDS, 60.0) for turn in range(3))
+    harm = Harm().with_vms(turns)
+
+    headlines = [led_by_harm(Brief("", Rating.GOOD), harm, seconds * NANOSECONDS).sentence for seconds in (70, 200)]
+
+    assert headlines == ["APP1 is down", "3 VMs were down"]

@@ -101,7 +101,6 @@ NOT_IN_REQUEST = {
     "add disk": {"disks to add": "It selects the disk that the fields show."},
     "import": {"import path": "It's read on a thread: see `_choose_export`."},
     "memory": {
-        "shown vm": "It selects the VM that the fields show.",
         **dict.fromkeys(("demand", "demand slider", "demand pattern"), "It plays a demand at once."),
     },
     "drain": _ONLY_SHOWS_MOVES,

@@ -25,7 +25,7 @@ from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.jobs import format_time_left
 from tests.harness.window.card_laws import JOBS
-from tests.harness.window.drawings import figures, imports, migrations, room
+from tests.harness.window.drawings import figures, imports, lines, migrations, room
 from tests.harness.window.drawings.pairs import Pair, delay_ns_of, is_settled, start_ns_of, tasks_of
 
 _SLOW_SECONDS = 0.020
@@ -67,6 +67,7 @@ def listed_pairs(dialog: JobDialog) -> Iterator[Pair]:
     if dialog.job.phase is JobPhase.DRAFTING and not dialog.job.draft.is_checking:
         yield from migrations.listed_pairs(dialog)
         yield from room.listed_pairs(dialog)
+        yield from lines.agreeing_pairs(dialog)
 
 
 # Limits and lines
@@ -238,7 +239,7 @@ def _of_latency(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
         "the top of the latency's range", float(high_edge[times > lane.now_seconds + 0.01].max()), highest_seconds
     )
     if count := re.search(r"of ([\d,]+) other VMs", lane.accessibleName()):
-        counts = {load.slowed_vm_bits.bit_count() for load in loads}
+        counts = {load.slowed_vm_bits.bit_count() for load in loads} | {job.forecast.preview.slow_disks.vm_count}
         shown_count = int(count[1].replace(",", ""))
         yield Pair("the VMs that wait", shown_count, shown_count if shown_count in counts else max(counts))
 
@@ -268,7 +269,7 @@ def watch_drawings(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
         job = dialog.job
         if not dialog._can_show_job or type(job).__name__ not in JOBS or not job.backend.is_simulated:
             return
-        if dialog.bridge.is_in_past:
+        if dialog.bridge.is_in_past or dialog._open_experiment is not None:
             return
         pairs = list(drawn_pairs(dialog))
         # After a change of the lab, a form works out its lists in steps.

@@ -30,7 +30,7 @@ _ODDS = {
     **dict.fromkeys(("disk source", "disk slot", "shared disk", "new vm source", "new vm generation"), 0.1),
     **dict.fromkeys(("migration kind", "queue", "dynamic", "new vm system"), 0.3),
 }
-_NOT_OF_THE_JOB = ("shown vm", "demand pattern")
+_NOT_OF_THE_JOB = ("demand pattern",)
 """These only choose what is shown, or change the lab at once."""
 
 

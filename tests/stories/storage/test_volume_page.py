@@ -143,6 +143,7 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user
     assert dialog.form["vms to move"].value == (2,)
     user.reads(lambda: dialog.answer.brief.outcome, "That isn't enough", "99 % full")
     dialog.form["vms to move"].value = (1,)
+    user.reads(lambda: dialog.answer.brief.text, "may be slow")  # A press before an amber answer would start nothing.
     user.clicks("apply", dialog)
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
     reads_status(user, "still paused")

@@ -402,7 +402,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     chart = dialog.graphs.chart
     assert_in_view(qtbot, dialog, chart)
     assert chart.style_of_chart.title.startswith("Memory of VM02")
-    dialog.form.shown.value = VmId(1)
+    dialog.rows.choose(1)
     says(qtbot, dialog, "VM02 is short of memory")
     click_remedy(qtbot, dialog, "Raise the maximum to 11 GB")
     until(qtbot, lambda: chart.style_of_chart.title.startswith("Memory of VM02"))
@@ -414,7 +414,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     assert dialog.form.dynamic.control.checkState() is Qt.CheckState.PartiallyChecked
     dialog.form.dynamic.control.click()
     says(qtbot, dialog, "VM00 will restart")
-    dialog.form.shown.value = VM
+    dialog.rows.choose(0)
     press(qtbot, dialog)
     until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
     assert chart.style_of_chart.title.startswith("Memory of VM00")
@@ -436,8 +436,9 @@ def test_no_vm_is_shut_down_unless_all_can_start_again(qtbot, furnished):
 def test_field_keeps_a_minimum_that_only_the_vms_out_of_view_have(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), dynamic_guest(1)]))
     minimum_bytes = cluster_of(app).vms[VmId(1)].memory.settings.least_bytes
-    form = opened_for_all(app).form
-    form.shown.value = VM
+    dialog = opened_for_all(app)
+    form = dialog.form
+    dialog.rows.choose(0)
     assert form.minimum.value != minimum_bytes
     form.minimum.value = minimum_bytes
     assert form.minimum.value == minimum_bytes

@@ -29,7 +29,7 @@ class PictureOpener(QObject):
     """
 
     moved = Signal()
-    """Emitted when the live graph has gone or come back."""
+    """Emitted when the live graph has gone or come back, or another picture has its place."""
 
     def __init__(self, job: Job[Any], answer: AnswerView, live_graph: QWidget, *, is_essential: bool) -> None:
         """`is_essential`: the dialog has more than a graph there, so its link only says Back."""
@@ -41,7 +41,7 @@ class PictureOpener(QObject):
         self._column: QBoxLayout = answer.column
         self._sides = JobSides("", "")
         self._is_refusal_shown = False
-        self._shown_topic: RowTopic | None = None
+        self.shown_topic: RowTopic | None = None
         self._wanted_topic: RowTopic | None = None
         """The item that the user has opened. A refusal hides its picture for a while."""
         self._back_text = tr("Back") if is_essential else tr("Live graph")
@@ -64,7 +64,8 @@ class PictureOpener(QObject):
         self._show()
 
     @property
-    def _is_calculating(self) -> bool:
+    def is_calculating(self) -> bool:
+        """Whether the row's answers are still to come."""
         job = self._job
         if job.phase is not JobPhase.DRAFTING:
             return job.afterward.is_coming
@@ -76,12 +77,12 @@ class PictureOpener(QObject):
         self._show()
 
     def _on_link_clicked(self) -> None:
-        if self._shown_topic is not None:
-            self._row.focus_item(self._shown_topic)  # The link is about to disappear.
+        if self.shown_topic is not None:
+            self._row.focus_item(self.shown_topic)  # The link is about to disappear.
         self.show_live_graph()
 
     def _on_item_clicked(self, topic: RowTopic) -> None:
-        self._wanted_topic = None if topic is self._shown_topic else topic
+        self._wanted_topic = None if topic is self.shown_topic else topic
         self._show()
 
     # Showing it
@@ -92,9 +93,9 @@ class PictureOpener(QObject):
         self._row.show_opened(topic)
         if topic is not None:
             self._fill(self._built_view(), topic, answer)
-        self._shown_topic = topic
+        has_moved = topic is not self.shown_topic
+        self.shown_topic = topic
         hides_live_graph = topic is not None
-        has_moved = hides_live_graph != self.hides_live_graph
         self.hides_live_graph = hides_live_graph
         # Both at once would make the dialog grow.
         if hides_live_graph:
@@ -114,7 +115,7 @@ class PictureOpener(QObject):
     def _is_between_answers(self) -> bool:
         draft = self._job.draft
         is_refused = self._job.phase is JobPhase.DRAFTING and bool(draft.obstacle or draft.input_error)
-        return is_refused or self._is_calculating
+        return is_refused or self.is_calculating
 
     def _built_view(self) -> AfterwardView:
         if self.view is None:
@@ -129,7 +130,7 @@ class PictureOpener(QObject):
     def _fill(self, view: AfterwardView, topic: RowTopic, answer: AfterwardAnswer | None) -> None:
         """Draw the answer. While the next one is calculated or the form is refused, the last one stays, dimmed."""
         job = self._job
-        is_same_item = topic is self._shown_topic
+        is_same_item = topic is self.shown_topic
         if not is_same_item:
             view.forget_resource()
         has_last_picture = is_same_item and view.picture is not None
@@ -145,12 +146,12 @@ class PictureOpener(QObject):
     def _why_no_picture(self, answer: AfterwardAnswer | None) -> str:
         if answer is not None:
             return answer.sentence or answer.short_text
-        if self._row.answers:
-            return tr("With these choices, the job doesn't change this.")
-        return self._row.placeholder
+        if self.is_calculating:
+            return tr("Calculating...")
+        return tr("With these choices, the job doesn't change this.")
 
     def _place(self, view: AfterwardView) -> None:
         """Within the dialog's own picture, remarks give way before the plot does."""
         if self._column is not self._answer.column:
             view.setMinimumHeight(MAIN_PLOT_HEIGHT + _LINES_AROUND_PLOT * self._answer.fontMetrics().height())
-        view.setVisible(self._shown_topic is not None)
+        view.setVisible(self.shown_topic is not None)

@@ -56,8 +56,14 @@ def find_trial(job: Job[Any]) -> tuple[Harm, Assessment] | None:
     draft: Draft = job.draft
     if harm is NO_HARM:
         harm = untried_harm(draft.requests, draft.warnings)
+    return with_caveats_of_form(job, harm), job.forecast_consequences()
+
+
+def with_caveats_of_form(job: Job[Any], harm: Harm) -> Harm:
+    """Return the harm of a trial with what only the form knows: its files, and what it has left out."""
+    draft: Draft = job.draft
     harm = replace(harm, caveats=(*caveats_of(draft.on_files), *harm.caveats))
-    return with_left_out(harm, job.cluster, draft.partial_refusals), job.forecast_consequences()
+    return with_left_out(harm, job.cluster, draft.partial_refusals)
 
 
 def _without_placed_notes(answer: Brief) -> Brief:

@@ -6,13 +6,12 @@ from collections.abc import Iterable
 
 from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtGui import QKeyEvent
-from PySide6.QtWidgets import QCheckBox, QDialog, QPushButton, QWidget
+from PySide6.QtWidgets import QDialog, QPushButton, QWidget
 
 from hvgui.gui.jobs.backends.backend import ButtonState
-from hvgui.gui.jobs.backends.speed_up import is_speed_up_wanted
 from hvgui.gui.jobs.dialogs.button_states import ButtonStates
+from hvgui.gui.jobs.dialogs.pace_control import PaceControl
 from hvgui.gui.style.plain_text import without_mnemonic
-from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow
 
@@ -33,12 +32,9 @@ class JobButtons(BottomRow):
         self.put_left(self.powershell)
         self.stop = self.add("", "cancel job", left=True)
         # It depends on the forecast, so it comes last, where it pushes nothing aside.
-        self.skip = self.add("", "skip ahead", left=True)
-        self.speed_up = QCheckBox(tr("Speed up waits"), self)
-        self.speed_up.setObjectName("speed up waits")
-        self.speed_up.setToolTip(tr("Runs the clock faster while little changes, unless you have selected a speed."))
-        self.speed_up.hide()
-        self.put_left(self.speed_up)
+        self.pace = PaceControl(self)
+        self.skip = self.pace.skip
+        self.put_left(self.pace)
         self.real_step = self.add("", "carry out")
         self.again = self.add("", "again")
         self._row.insertWidget(self._row.indexOf(self.cancel), self.again)
@@ -51,15 +47,8 @@ class JobButtons(BottomRow):
     def add_own(self, widget: QWidget) -> None:
         """Add a button or an option that only this kind of job has."""
         self.put_left(widget)
-        for last in (self.skip, self.speed_up):
-            self._row.removeWidget(last)
-            self.put_left(last)
-
-    def offer_speed_up(self, *, is_offered: bool) -> None:
-        """Show or hide the choice to speed up the clock. Another dialog may have changed it meanwhile."""
-        if is_offered and self.speed_up.isHidden():
-            self.speed_up.setChecked(is_speed_up_wanted())
-        self.speed_up.setVisible(is_offered)
+        self._row.removeWidget(self.pace)
+        self.put_left(self.pace)
 
     def reserve_width(self, main_texts: Iterable[str]) -> None:
         """Make the main button wide enough for each of these texts."""
@@ -82,6 +71,7 @@ class JobButtons(BottomRow):
         show_button_state(self.real_step, states.real_step)
         show_button_state(self.stop, states.cancel)
         show_button_state(self.skip, states.skip)
+        self.pace.refresh()
         self.hint(states.hint)
 
     @property

@@ -12,7 +12,6 @@ import numpy as np
 from hvgui.cluster.results.devices import Device
 from hvgui.cluster.results.job_route import RouteSeries
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.results.slow_disks import format_wait_range
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.graphs.colors import HUE_OF_ROLE, ColorRole
 from hvgui.gui.graphs.live_chart import Curve, with_jumps
@@ -165,8 +164,8 @@ def _future_line(job: Job[Any], storage: SharedStorage, values: Column, end_seco
     return np.append(seconds, max(seconds[-1], end_seconds)), np.append(values, values[-1])
 
 
-def wait_curves(job: Job[Any], storages: Sequence[SharedStorage], span: Span) -> list[Curve]:
-    """Return the latency on each SAN. The first one has the band of its range, which the legend gives at its worst."""
+def wait_curves(job: Job[Any], storages: Sequence[SharedStorage], span: Span, estimate: str) -> list[Curve]:
+    """Return the latency on each SAN. The first one has the band of its range, for which the legend has `estimate`."""
     curves = []
     for storage, role in zip(storages, _WAITING_ROLES, strict=False):
         name = storage.san.name if len(storages) > 1 else tr("Mean")
@@ -176,10 +175,7 @@ def wait_curves(job: Job[Any], storages: Sequence[SharedStorage], span: Span) ->
         curves.append(Curve(name, role, past, future, figure=""))
     edges = tuple(_range_edge(job, storages[0], end, span) for end in (0, 1))
     curves[0] = replace(curves[0], edges=edges, edge_labels=(tr("low"), tr("high")), writes_edge_labels=False)
-    if worst := storages[0].worst:
-        figure = format_wait_range(*worst.range_seconds)
-        curves.append(Curve(tr("Estimated"), curves[0].role, is_band=True, figure=figure))
-    return curves
+    return [*curves, Curve(tr("Estimated"), curves[0].role, is_band=True, figure=estimate)]
 
 
 def _range_edge(job: Job[Any], storage: SharedStorage, end: int, span: Span) -> Line:

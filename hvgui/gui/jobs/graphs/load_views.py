@@ -83,12 +83,13 @@ def writing_views(
 def _storages_of(job: Job[Any], route: JobRoute | None, place: StoragePlace | None) -> list[Device]:
     """Return the storage that limits the job, if any does, and the one that it writes to."""
     if route is None or route.destination is None:
-        return [_device_of(job.cluster, place)]  # Its forecast hasn't come yet, or it's over within a second.
+        return [device_of_place(job.cluster, place)]  # Its forecast hasn't come yet, or it's over within a second.
     stops = (route.limit, route.destination)
     return [stop.device for stop in stops if stop is not None and stop.device.kind.is_storage]
 
 
-def _device_of(cluster: Cluster, place: StoragePlace | None) -> Device:
+def device_of_place(cluster: Cluster, place: StoragePlace | None) -> Device:
+    """Return the storage system or the drive that has a place."""
     if lun := lun_of(cluster, place):
         return Device(DeviceKind.SAN, number=lun.san)
     if place is None or place.local_node not in cluster.nodes:

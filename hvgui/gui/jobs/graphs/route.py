@@ -32,7 +32,7 @@ def find_route(job: Job[Any]) -> JobRoute | None:
     else:
         # A fast clock can leave out all of its seconds.
         route = readings.routes.typical or readings.foreseen_route
-    if route is None or not all(_exists(job.cluster, stop.device) for stop in route.stops):
+    if route is None or not all(device_exists(job.cluster, stop.device) for stop in route.stops):
         return None
     return route
 
@@ -45,7 +45,7 @@ def describe_limit(job: Job[Any], *, is_several: bool) -> str:
     cluster = job.cluster
     if any(_is_paced(cluster, stop.device) for stop in route.stops):
         return ""
-    if route.limit is not None and _is_speed_known(cluster, route.limit.device):
+    if route.limit is not None and is_speed_known(cluster, route.limit.device):
         device = name_device(cluster, route.limit.device)
     elif route.limit is None and _waits_for_answers(cluster, route):
         device = tr("The storage's latency")
@@ -89,8 +89,8 @@ def name_device(cluster: Cluster, device: Device) -> str:
     return tr("Drive of {node}", node=node) if drive is None else drive_title(cluster, drive)
 
 
-def _exists(cluster: Cluster, device: Device) -> bool:
-    """A finished job outlives hardware that is removed, and so does a forecast until the next one comes."""
+def device_exists(cluster: Cluster, device: Device) -> bool:
+    """Return False for hardware that was removed. A finished job outlives it, and so does a forecast for a while."""
     if device.node is not None and device.node not in cluster.nodes:
         return False
     if device.kind is DeviceKind.LINK:
@@ -112,7 +112,8 @@ def _is_paced(cluster: Cluster, device: Device) -> bool:
     return storage is not None and bool(storage.copy_speeds or storage.timed_jobs)
 
 
-def _is_speed_known(cluster: Cluster, device: Device) -> bool:
+def is_speed_known(cluster: Cluster, device: Device) -> bool:
+    """Return whether the speed of a device is more than a guess."""
     if device.kind is DeviceKind.DRIVE:
         return not is_imported(cluster)
     node = NodeId(device.node or 0)

@@ -22,7 +22,7 @@ from hvgui.gui.measurements.history import history_of
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import BytesLeft, Metric
+from hvgui.lab.forecasts.preview import BytesLeft, Metric, Preview
 
 SECONDS_BEFORE = 120.0
 _MARGIN_SHARE = 0.06
@@ -177,8 +177,12 @@ def writes_anything(job: Job[Any], size_bytes: float = 0.0) -> bool:
 
 def foreseen_writing_seconds(job: Job[Any]) -> float | None:
     """Return when the forecast writes its last byte, counted from its start. None: it writes none, or doesn't end."""
-    preview = job.forecast.preview
-    if preview is None or BytesLeft() not in preview.values:
+    return None if job.forecast.preview is None else writing_seconds_of(job.forecast.preview)
+
+
+def writing_seconds_of(preview: Preview) -> float | None:
+    """Return when a preview writes its last byte. None: it writes none, or doesn't end."""
+    if BytesLeft() not in preview.values:
         return None
     seconds = preview.seconds
     left_bytes = preview.values[BytesLeft()]

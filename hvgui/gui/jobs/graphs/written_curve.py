@@ -12,13 +12,13 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, until_moment
-from hvgui.gui.jobs.graphs.views import Span, foreseen_writing_seconds
+from hvgui.gui.jobs.graphs.views import Span, writing_seconds_of
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import BytesLeft
+from hvgui.lab.forecasts.preview import BytesLeft, Preview
 
 
 def whole_bytes_of(job: Job[Any], size_bytes: float) -> float:
@@ -46,11 +46,11 @@ def written_curve(job: Job[Any], whole_bytes: float, writing: Sequence[Stretch],
     if job.phase.is_over:
         return curve
     if job.phase is not JobPhase.DRAFTING:
-        return replace(curve, forecast=_held_until(_rest_of_line(job, measured, whole_bytes, writing), span[1]))
+        return replace(curve, forecast=held_until(_rest_of_line(job, measured, whole_bytes, writing), span[1]))
     forecast = _foreseen_line(job, whole_bytes)
     curve = replace(curve, forecast=forecast)
     if job.drawn_range is None:
-        return replace(curve, forecast=_held_until(forecast, span[1]))
+        return replace(curve, forecast=held_until(forecast, span[1]))
     # The sizes, or the speed, are a guess.
     figure = "" if job.drawn_range.unread_bytes else figure
     return replace(_with_range(curve, job.times.now_seconds, job.drawn_range), figure=figure)
@@ -69,18 +69,27 @@ def _measured_line(job: Job[Any], whole_bytes: float, writing: Sequence[Stretch]
     if job.written_ns is not None and is_complete:
         times = np.append(times, max(times[-1], in_seconds(job.written_ns)))
         written_bytes = np.append(written_bytes, whole_bytes)
-    return until_moment(_held_until((times, written_bytes), now_seconds), now_seconds)
+    return until_moment(held_until((times, written_bytes), now_seconds), now_seconds)
 
 
 def _foreseen_line(job: Job[Any], whole_bytes: float) -> Line:
-    times, left_bytes = job.forecast.line(BytesLeft())
+    if job.forecast.preview is None:
+        return EMPTY_LINE
+    times, written_bytes = foreseen_written_line(job.forecast.preview, whole_bytes)
+    return times + job.forecast.start_seconds, written_bytes
+
+
+def foreseen_written_line(preview: Preview, whole_bytes: float) -> Line:
+    """Return how much a preview has written, from its start to its last byte."""
+    times = preview.seconds.copy()
+    left_bytes = preview.values.get(BytesLeft(), np.zeros(0))
     if not left_bytes.any():
         return EMPTY_LINE
     written_bytes = whole_bytes - left_bytes
     written_bytes[: left_bytes.argmax()] = 0.0  # A task in a queue has nothing left yet.
     count = np.flatnonzero(left_bytes)[-1] + 2
-    if (writing_seconds := foreseen_writing_seconds(job)) is not None and count <= len(times):
-        times[count - 1] = job.forecast.start_seconds + writing_seconds  # The end falls between two points.
+    if (writing_seconds := writing_seconds_of(preview)) is not None and count <= len(times):
+        times[count - 1] = writing_seconds  # The end falls between two points.
     return times[:count], written_bytes[:count]
 
 
@@ -102,7 +111,8 @@ def _rest_of_line(job: Job[Any], measured: Line, whole_bytes: float, writing: Se
     return np.append(now_seconds, now_seconds + ahead_seconds), np.append(done_bytes, written_bytes[is_ahead])
 
 
-def _held_until(line: Line, end_seconds: float) -> Line:
+def held_until(line: Line, end_seconds: float) -> Line:
+    """Return a line that keeps its last value up to a moment."""
     times, values = line
     if not len(times) or times[-1] >= end_seconds:
         return line

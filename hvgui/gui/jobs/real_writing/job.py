@@ -19,6 +19,7 @@ from hvgui.gui.jobs.real_writing.written import ALMOST_DONE, PlannedWrite, Writt
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.step_progress import StepProgress
+from hvgui.requests.core.request import changed_vms
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -74,6 +75,15 @@ class WritingJob(Job[D]):
     def knows_sizes(self) -> bool:
         """Whether the sizes of `list_planned_writes` were read, so that a percentage tells bytes."""
         return True
+
+    @property
+    def moves_data(self) -> bool:
+        """False if its files take their space without any traffic, so that the storage's speed doesn't matter."""
+        return True
+
+    @property
+    def own_vms(self) -> set[VmId]:
+        return {task.vm for task in self.parts.tasks} | changed_vms(self.vms, self.draft.requests)
 
     # Following the step
 

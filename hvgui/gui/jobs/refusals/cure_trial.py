@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
@@ -10,24 +9,16 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
 from hvgui.gui.jobs.draft import Draft, ProblemsByItem
 from hvgui.gui.model.migration_bookings import MigrationBookings
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.lack_of_room import LackOfRoom
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.vms.lifecycle import ShutDownVm
-
-
-class CureEffect(enum.IntEnum):
-    """What a remedy does for a whole selection. Better ones come first."""
-
-    CURES = 0
-    HELPS = 1
-    """A step on the cluster leaves less to do, and the next remedy names another step."""
-    FAILS = 2
 
 
 class CureTrial:
@@ -43,28 +34,16 @@ class CureTrial:
         return self._draft.check_again(self._cluster, None)
 
     def best_of(self, fixes: Iterable[Fix]) -> Fix | None:
-        """Return the first remedy that cures, or else the first that helps."""
-        helping = None
-        for fix in fixes:
-            effect = self.effect_of(fix)
-            if effect is CureEffect.CURES:
-                return fix
-            if effect is CureEffect.HELPS and helping is None:
-                helping = fix
-        return helping
+        """Return the first remedy that cures."""
+        return next(filter(self.is_cured_by, fixes), None)
 
-    def effect_of(self, fix: Fix) -> CureEffect:
-        """Return what a remedy does. One that can't be tried here has only the checks that it was made with."""
+    def is_cured_by(self, fix: Fix) -> bool:
+        """Return whether the whole draft works after a remedy. One that can't be tried here has only its own checks."""
         after = self._check_after(fix)
         if after is None or self._before is None:
-            return CureEffect.CURES
-        if _refusal_codes(after) - _refusal_codes(self._before):
-            return CureEffect.FAILS
-        remaining = list(self._troubles_in(after))
-        if not remaining:
-            return CureEffect.CURES
-        is_less = _amount_of(remaining) < _amount_of(list(self._troubles_in(self._before)))
-        return CureEffect.HELPS if fix.steps and is_less else CureEffect.FAILS
+            return True
+        causes_refusal = bool(_refusal_codes(after) - _refusal_codes(self._before))
+        return not causes_refusal and not any(self._troubles_in(after))
 
     def ends_problem(self, fix: Fix) -> bool:
         """Return whether no VM has the problem after a remedy, whatever else that causes."""
@@ -89,10 +68,6 @@ def _refusal_codes(checks: ProblemsByItem) -> set[tuple[int, str]]:
     return {(item, problem.code) for item, problems in checks.items() for problem in blockers(problems)}
 
 
-def _amount_of(troubles: Sequence[Problem]) -> tuple[int, int]:
-    return len(troubles), sum(trouble.missing_bytes for trouble in troubles if isinstance(trouble, LackOfRoom))
-
-
 def _after_steps(cluster: Cluster, steps: Sequence[Request]) -> Cluster | None:
     """Return the cluster after steps that make room, which a selection competes for. None: they are other steps."""
     for step in steps:
@@ -106,6 +81,9 @@ def _after_steps(cluster: Cluster, steps: Sequence[Request]) -> Cluster | None:
         elif isinstance(step, ExtendVolume):
             cluster = cluster.fork()
             cluster.put(replace(cluster.volumes[step.volume], size_bytes=step.size_bytes))
+        elif isinstance(step, AddNodeMemory):
+            cluster = cluster.fork()
+            cluster.put(with_node_memory(cluster.nodes[step.node], step.memory_bytes))
         else:
             return None
     return cluster

@@ -54,7 +54,7 @@ class RefusalView(QWidget):
             self._build()
         self.refused = refused
         self.cures = list(cures_of(cluster, refused, draft)) if refused else []
-        self.bars.show_candidates(candidates_of(cluster, refused) if refused else [])
+        self.bars.show_candidates(candidates_of(cluster, refused, draft) if refused else [])
         comparison = FeatureComparison()
         if refused and (migration := refused.between_processors):
             comparison = compare_features(cluster, cluster.vms[migration.vm], cluster.nodes[migration.to])

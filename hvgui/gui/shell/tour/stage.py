@@ -169,7 +169,7 @@ class TourStage:
     def try_link_speed(self, bytes_per_second: float) -> None:
         """Open the other conditions of the Migrate dialog that is shown, with this speed of the network."""
         from hvgui.gui.features.migration.migrate.dialog import MigrateDialog  # noqa: PLC0415  not before it is shown
-        from hvgui.gui.features.migration.migrate.experiment.tracks import LINK_SPEEDS  # noqa: PLC0415
+        from hvgui.gui.features.migration.migrate.experiment.scales import LINK_SPEEDS  # noqa: PLC0415
 
         dialog = self.dialog
         if not isinstance(dialog, MigrateDialog):

@@ -5,7 +5,6 @@ The trials themselves are in `migration_trials.py`. They make the same requests 
 
 from __future__ import annotations
 
-import enum
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -19,6 +18,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.knowledge.corrected_records import memory_writes
 from hvgui.cluster.rules.live_migration import has_multichannel
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.lab.forecasts.experiments.conditions import Notice
 from hvgui.requests.checks.migration.migration_networks import added_networks, migration_network, speed_between
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -46,17 +46,14 @@ class MigrationRoute(msgspec.Struct, frozen=True):
     source: NodeId
     networks: tuple[NetworkId, ...]
     real: MigrationConditions
+    has_tracks: bool = True
 
-
-class Notice(enum.Enum):
-    """Whether clients would notice a migration."""
-
-    NO = enum.auto()
-    MAYBE = enum.auto()
-    """Only at one end of the range of a real cluster's speed."""
-    YES = enum.auto()
-    UNKNOWN = enum.auto()
-    """The migration didn't succeed, or its blackout only describes a stand-in."""
+    def why_refused(self, cluster: Cluster, conditions: MigrationConditions) -> str:
+        """Return why a lab can't have these conditions, or an empty string."""
+        if self.migration.vm not in cluster.vms:
+            return "The virtual machine is no longer in the cluster."
+        requests = requests_to_set(cluster, self, conditions)
+        return next((problem.message for request in requests[:1] for problem in request.refusals(cluster)), "")
 
 
 class TrialResult(msgspec.Struct, frozen=True):
@@ -84,6 +81,7 @@ class ExperimentForecast(msgspec.Struct, frozen=True, eq=False):
     """What the migration does to the clients of its own VM."""
     time_range: TimeRange | None
     """The range that a real cluster's other guesses leave. A tried speed is a premise, and so no guess."""
+    is_sketch: bool = False
 
 
 def find_route(cluster: Cluster, migration: LiveMigrate) -> MigrationRoute | None:

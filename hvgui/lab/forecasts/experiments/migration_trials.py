@@ -19,13 +19,14 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
 from hvgui.engine.metrics import migration_progress
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state.world import Unwatched, World
+from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
+from hvgui.lab.forecasts.experiments.changed_world import fork_with
+from hvgui.lab.forecasts.experiments.conditions import BATCH_SECONDS, Notice, Pause
 from hvgui.lab.forecasts.experiments.migration_experiment import (
     ExperimentForecast,
     MigrationConditions,
     MigrationRoute,
-    Notice,
     TrialResult,
     requests_to_set,
 )
@@ -36,16 +37,11 @@ from hvgui.lab.forecasts.trial.harm_watch import UnwatchedRecorder
 
 MAX_WHOLE_VMS = 500
 """A larger cluster is reduced to the migration's nodes. Restoring all of it would take longer than a forecast."""
-_BATCH_SECONDS = 0.15
-"""Processor time after which trials are handed in, so that a track fills in while the others are tried."""
 _MAX_POINTS = 150
 """The points of a curve cost more than the migration. The ends of its passes are exact with any number of them."""
 _USUAL_SECONDS_AFTER = 5.0
 _VIDEO_RECOVERY_SECONDS = 65.0
 """A migration is only reported once its video has recovered, or after a minute. That is rarely needed."""
-
-Pause = Callable[[], None]
-"""Called between steps. It raises an exception if the result is no longer wanted."""
 
 
 def save_start(state: bytes, route: MigrationRoute) -> bytes:
@@ -81,7 +77,7 @@ def try_conditions(
     clock: Callable[[], float] = time.thread_time,
 ) -> tuple[TrialResult, ...]:
     """Try conditions in their order for a short while, and at least the first. `start` isn't changed."""
-    deadline = clock() + _BATCH_SECONDS
+    deadline = clock() + BATCH_SECONDS
     results = []
     for conditions in wanted:
         world = _fork_with(start, route, conditions)
@@ -100,14 +96,7 @@ def _preview(world: World, route: MigrationRoute, seconds_after: float, pause: P
 
 
 def _fork_with(start: World, route: MigrationRoute, conditions: MigrationConditions) -> World:
-    """Raises ValueError if the lab refuses the conditions, because a run without them would mislead."""
-    world = start.fork()
-    for request in requests_to_set(start.cluster, route, conditions):
-        outcome = run.apply(world, request, Unwatched())
-        if not outcome.accepted:
-            raise ValueError(outcome.problems[0].message)
-        run.advance_to(world, world.now_ns, Unwatched())  # as the lab does before the next request
-    return world
+    return fork_with(start, requests_to_set(start.cluster, route, conditions))
 
 
 def _migrate(world: World, route: MigrationRoute, pause: Pause) -> tuple[Task | None, SpeedLimit | None]:

@@ -8,6 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.results.slow_disks import (
     ADVISED_LATENCY_SECONDS,
     MAX_NAMES,
@@ -17,7 +18,7 @@ from hvgui.cluster.results.slow_disks import (
     SlowDisks,
     round_milliseconds,
 )
-from hvgui.cluster.results.storage_load import GuestWaits, read_guest_waits
+from hvgui.cluster.results.storage_load import GuestWaits, read_guest_waits, read_storage_load
 from hvgui.cluster.rules.measurements.copy_speeds import san_of
 from hvgui.cluster.rules.storage.neighbors import find_neighbors, is_load_known
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -69,6 +70,11 @@ class SlowDiskWatch:
             self._is_slow[:] = False
         elif is_due:
             self._take_sample(writing)
+
+    @property
+    def has_slow_vms(self) -> bool:
+        """Whether some VM has been slow for long enough, so that the rest of the trial can't clear the job."""
+        return bool((self._slow_seconds >= MIN_SLOW_SECONDS).any())
 
     def find_effect(self) -> SlowDisks | None:
         """Return how the other VMs have fared. None: the job has moved no data for a whole second."""
@@ -141,6 +147,8 @@ class SlowDiskWatch:
         cluster = world.cluster
         step_seconds = max(_MIN_STEP_SECONDS, _STEP_SHARE * in_seconds(world.now_ns - self._began_ns))
         self._next_sample_ns = world.now_ns + nanoseconds(step_seconds)
+        # A VM that waits for its turn is no neighbor either.
+        self._own_vms.update(cluster.tasks[task].vm for task in self._tasks if task in cluster.tasks)
         sans = set()
         for vm, files in writing:
             self._own_vms.add(vm)
@@ -156,10 +164,20 @@ class SlowDiskWatch:
             return
         waits, high_seconds = read_guest_waits(disks, sans, self._own_vms)
         self._high_seconds = max(self._high_seconds, high_seconds)
-        is_slow = waits.low_seconds >= np.maximum(ADVISED_LATENCY_SECONDS, SLOWER_FACTOR * waits.usual_seconds)
+        # A mean would hide the few VMs behind a full path among the many on a busy SAN.
+        is_slow = _is_slow(waits.low_seconds, waits.usual_seconds)
         self._is_slow[waits.vms[is_slow]] = True
+        for san_id in sans:
+            # The graph of the latency draws this mean.
+            load = read_storage_load(disks, san_id, self._own_vms, is_running=True)
+            if load.slowed_vm_bits and _is_slow(load.usual_seconds + load.added_seconds, load.usual_seconds):
+                self._is_slow[load.slowed_vms] = True
         if len(waits.vms) and (self._worst is None or _weight_of(waits) > _weight_of(self._worst)):
             self._worst = waits
+
+
+def _is_slow(seconds: Column | float, usual_seconds: Column | float) -> NDArray[np.bool_]:
+    return np.asarray(seconds >= np.maximum(ADVISED_LATENCY_SECONDS, SLOWER_FACTOR * usual_seconds))
 
 
 def _weight_of(waits: GuestWaits) -> tuple[int, float]:

@@ -11,14 +11,15 @@ from msgspec.structs import replace
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.results.metrics import SpeedLimit
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
-from hvgui.gui.features.migration.migrate.experiment.experiment import Experiment
+from hvgui.gui.features.migration.migrate.experiment.scales import LINK_SPEEDS, MEMORY_WRITES, SCALES
 from hvgui.gui.features.migration.migrate.experiment.track_sentences import describe_track
-from hvgui.gui.features.migration.migrate.experiment.tracks import LINK_SPEEDS, MEMORY_WRITES, Track
 from hvgui.gui.graphs.painted.pass_chart import PassBar, pair_bars
+from hvgui.gui.jobs.experiment.experiment import Experiment
+from hvgui.gui.jobs.experiment.tracks import Track
+from hvgui.lab.forecasts.experiments.conditions import Notice
 from hvgui.lab.forecasts.experiments.migration_experiment import (
     MigrationConditions,
     MigrationRoute,
-    Notice,
     TrialResult,
 )
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -42,9 +43,9 @@ class HeldAnswers:
         started = Future()
         started.set_result(b"state")
         bridge.session.experiment_start = lambda _route: started
-        bridge.session.experiment_forecast = lambda _start, _route, asked: self._hold(self.forecasts, asked)
+        bridge.session.experiment_forecast = lambda _start, _route, asked, **_: self._hold(self.forecasts, asked)
         bridge.session.experiment_trials = lambda _start, _route, asked: self._hold(self.trials, asked)
-        self.experiment = Experiment(bridge, ROUTE, bridge)
+        self.experiment = Experiment(bridge, ROUTE, SCALES, bridge)
         self.deliver()
         self.answer_forecast()
 
@@ -54,7 +55,7 @@ class HeldAnswers:
 
     def answer_forecast(self) -> None:
         conditions, answer = self.forecasts[-1]
-        forecast = SimpleNamespace(trial=TrialResult(conditions, Notice.NO, None))
+        forecast = SimpleNamespace(is_sketch=False, trial=TrialResult(conditions, Notice.NO, None))
         answer.set_result(forecast)
         self.deliver()
         assert self.experiment.shown is forecast
@@ -63,7 +64,7 @@ class HeldAnswers:
 @pytest.fixture
 def held(office_bridge, monkeypatch):
     # A slow machine mustn't use up the experiment's patience.
-    monkeypatch.setattr("hvgui.gui.features.migration.migrate.experiment.experiment._PATIENCE_MS", 3_600_000)
+    monkeypatch.setattr("hvgui.gui.jobs.experiment.experiment._PATIENCE_MS", 3_600_000)
     answers = HeldAnswers(office_bridge)
     yield answers
     answers.experiment.stop()
@@ -90,7 +91,7 @@ def test_older_forecast_never_replaces_a_newer_one(held: HeldAnswers) -> None:
     older.set_running_or_notify_cancel()  # It's too late to cancel it.
     experiment.set_conditions(REAL)
 
-    older.set_result(SimpleNamespace(trial=TrialResult(at_speed(1), Notice.YES, None)))
+    older.set_result(SimpleNamespace(is_sketch=False, trial=TrialResult(at_speed(1), Notice.YES, None)))
     asked, trials = held.trials[-1]
     trials.set_result((TrialResult(asked[0], Notice.NO, None),))
     held.deliver()

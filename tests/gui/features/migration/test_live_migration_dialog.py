@@ -437,7 +437,7 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context = OpenDialogs(qtbot)
     dialog = context.open()
     if is_running:
-        dialog.one_vm.slow_motion_box.setChecked(True)
+        dialog.buttons.pace.slow_motion.setChecked(True)
         dialog.job.send()
         context.accept()
         play(context.bridge, context.session, list(Script(live_task()).frames())[:60])

@@ -21,10 +21,10 @@ from hvgui.engine.state.world import Unwatched, World
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts import preview as previews
 from hvgui.lab.forecasts.experiments import migration_trials
+from hvgui.lab.forecasts.experiments.conditions import Notice
 from hvgui.lab.forecasts.experiments.migration_experiment import (
     MigrationConditions,
     MigrationRoute,
-    Notice,
     changes_chosen_network,
     find_route,
     requests_to_set,

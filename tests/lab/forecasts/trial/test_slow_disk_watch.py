@@ -38,12 +38,14 @@ def new_disk(lab, size_bytes, **keys):
         # A job has 8 MB in the queue, of which the estimate counts a quarter to four times.
         (100e6, 65, DiskEffect.SLOW),
         (100e6, 55, DiskEffect.LONGER_WAIT),
-        (115e6, 65, DiskEffect.LONGER_WAIT),
+        # The mean passes 20 ms at about 430 MB/s.
+        (400e6, 65, DiskEffect.SLOW),
+        (460e6, 65, DiskEffect.LONGER_WAIT),
         (1.6e9, 10, DiskEffect.LONGER_WAIT),
         (1.8e9, 65, DiskEffect.UNNOTICED),
     ],
 )
-def test_only_a_long_and_surely_slow_time_is_amber(speed, seconds, effect):
+def test_only_a_long_time_with_a_slow_mean_is_amber(speed, seconds, effect):
     result = new_disk(lab_with(speed), speed * seconds)
     slow_disks = result.harm.slow_disks
     assert slow_disks.effect is effect
@@ -52,15 +54,16 @@ def test_only_a_long_and_surely_slow_time_is_amber(speed, seconds, effect):
     if effect is DiskEffect.SLOW:
         assert (result.brief.code, slow_disks.seconds) == (SLOW_DISKS, pytest.approx(seconds, abs=2))
         assert result.brief.sentence.startswith("ONE may be slow for 1 min.")
-        assert slow_disks.range_seconds == pytest.approx((2 * MIB / speed, 32 * MIB / speed), rel=0.05)
+        usual = slow_disks.usual_seconds
+        assert slow_disks.range_seconds == pytest.approx((usual + 2 * MIB / speed, usual + 32 * MIB / speed), rel=0.05)
 
 
 def test_storage_that_is_slow_anyway_has_to_get_twice_as_slow():
-    lab = lab_with(60e6)
+    lab = lab_with(210e6)
     effects = []
-    for latency in ("30 ms", "45 ms"):  # The job adds at least 35 ms.
+    for latency in ("30 ms", "45 ms"):  # The job adds about 40 ms.
         lab.ask("set-san-latency", san="FIRST", latency=latency)
-        effects.append(new_disk(lab, 4 * GIB).harm.slow_disks.effect)
+        effects.append(new_disk(lab, 14 * GIB).harm.slow_disks.effect)
     assert effects == [DiskEffect.SLOW, DiskEffect.LONGER_WAIT]
 
 

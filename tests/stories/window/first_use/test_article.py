@@ -23,7 +23,7 @@ from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.health.validation_panel import ValidationPanel
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.migration.migrate.experiment.view import ExperimentView
+from hvgui.gui.features.migration.migrate.experiment.view import MigrationExperimentView
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.network.map_tab import NetworkMapTab
 from hvgui.gui.features.network.switch_learning.tab import SwitchTab
@@ -171,7 +171,7 @@ def _share_one_lun(user: Newcomer, tab: VolumeTab) -> bool:
     return is_used_by_both and _drawn_vms(user, tab) == {"MAIL01": "NODE1", "SHOP01": "NODE2"}
 
 
-def _only_tries_100_megabit(user: Newcomer, view: ExperimentView) -> bool:
+def _only_tries_100_megabit(user: Newcomer, view: MigrationExperimentView) -> bool:
     is_lab_unchanged = all(link.bytes_per_second == GIGABIT for link in user.cluster.links.values())
     return is_lab_unchanged and view.experiment.is_current and view.experiment.shown.task.result.connections_lost == 4
 
@@ -267,7 +267,7 @@ SIGHTS = {
             lambda _, tab: list(tab.map.places.machines) == ["iSCSI target", "DC01", "CLIENT01"],
         ),
         Sight(ValidationPanel, holds=_warns_of_shared_network),
-        Sight(ExperimentView, holds=_only_tries_100_megabit),
+        Sight(MigrationExperimentView, holds=_only_tries_100_megabit),
         Sight(MigrateDialog, holds=lambda _, dialog: _losses(dialog) == (0, 0)),
     ),
 }

@@ -8,7 +8,7 @@ import pytest
 
 from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.features.migration.migrate.experiment.view import ExperimentView
+from hvgui.gui.features.migration.migrate.experiment.view import MigrationExperimentView
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
@@ -84,7 +84,7 @@ def test_other_conditions_are_a_step_whose_check_mark_is_remembered(newcomer: Ne
     user, window = newcomer, newcomer.app.window
     user.opens("welcome todays-business", "Medium business")
     user.clicks("try conditions")
-    user.sees(ExperimentView).window().close()
+    user.sees(MigrationExperimentView).window().close()
     next_start = SuggestionBar(window.context, window)
     next_start.begin()
     assert next_start.tried == {"conditions"}

@@ -50,10 +50,14 @@ def test_job_from_the_menu_is_sped_up_while_it_is_watched_and_runs_alone(qtbot, 
     user.skips_until(lambda: not user.cluster.vms[other.id].state.holds_memory)
     user.until(lambda: user.bridge.pace.wanted_speed >= FAST)
 
-    dialog.buttons.speed_up.click()
+    dialog.buttons.pace.menu_button.click()
+    dialog.buttons.pace.speed_up.trigger()
+    dialog.buttons.pace.menu.close()
     _waits_for_speed(user, 1.0)
     assert not is_speed_up_wanted()
-    dialog.buttons.speed_up.click()
+    dialog.buttons.pace.menu_button.click()
+    dialog.buttons.pace.speed_up.trigger()
+    dialog.buttons.pace.menu.close()
     user.until(lambda: user.bridge.pace.wanted_speed >= FAST)
 
     dialog.close()

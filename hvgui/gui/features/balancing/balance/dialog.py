@@ -168,6 +168,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
             self.buttons.skip.hide()
         elif job.phase.is_active and not job.why_frozen():
             self.buttons.skip.show()
+        self.buttons.pace.refresh()
         show_button_state(self.go_on_button, go_on)
         self.pause_box.setVisible(tip is None and job.backend.is_simulated and not job.phase.is_over)
         self.save_button.setVisible(tip is None and not job.phase.is_active)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QObject
-from PySide6.QtWidgets import QCheckBox
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
@@ -17,7 +16,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.migration import SlowMotion
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import push_button, with_name
+from hvgui.gui.widgets.controls import push_button
 
 
 class OneVmMode(QObject):
@@ -35,13 +34,8 @@ class OneVmMode(QObject):
         self._recordings.watch(self._recorded_vm)
         self._slow_motion = SlowMotion(job.bridge, job.shown_vm, self)
         self.compare_button = push_button("", "compare", self.compare, dialog)
-        self.slow_motion_box = with_name(QCheckBox(tr("&Slow motion"), dialog), "slow motion")
-        self.slow_motion_box.setToolTip(
-            tr("Slows down the simulation from shortly before the blackout until the VM runs on the other node.")
-        )
-        self.slow_motion_box.toggled.connect(self._slow_motion.turn)
+        dialog.buttons.pace.slow_motion.toggled.connect(self._slow_motion.turn)
         dialog.buttons.add_own(self.compare_button)
-        dialog.buttons.add_own(self.slow_motion_box)
 
     def stop_work(self) -> None:
         """End the recording and the slow motion."""
@@ -105,7 +99,11 @@ class OneVmMode(QObject):
         """Offer Compare and Slow motion where they apply."""
         job = self._job
         show_button_state(self.compare_button, self._compare_button_state())
-        self.slow_motion_box.setVisible(job.backend.is_simulated and job.kind is TaskKind.LIVE_MIGRATION)
+        pace = self._dialog.buttons.pace
+        pace.slow_motion.setVisible(
+            job.backend.is_simulated and job.kind is TaskKind.LIVE_MIGRATION and not job.phase.is_over
+        )
+        pace.refresh()
 
     def _compare_button_state(self) -> ButtonState | None:
         job = self._job

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -21,6 +21,7 @@ from hvgui.cluster.results.brief import (
     find_worse_reason,
     is_made_conditional,
 )
+from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.rules.vms.memory_surplus import BALLOON_WAIT_SECONDS, is_day_in_fast_motion
@@ -43,7 +44,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.model.labels.remarks import remarks_of
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.requests.checks.memory.memory_checks import WEIGHT
 from hvgui.requests.checks.memory.memory_doubts import memory_doubts
@@ -155,20 +156,42 @@ def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> 
 
 
 def notes_on_maximum(outlook: MemoryOutlook) -> list[Remark]:
-    """Return the note that the maximum of the VM in view limits nothing, if that is so."""
-    vm = outlook.as_drafted(outlook.shown_vm)
+    """Return the note that the maximum of the first VM limits nothing, if that is so."""
+    vm = outlook.as_drafted(outlook.judged_vms[0])
     notes = list(maximum_notes(outlook.cluster, vm, vm.memory.settings))
     return list(remarks_of(notes, Assessment()))
 
 
 def _judgments(outlook: MemoryOutlook) -> dict[VmId, Remark]:
-    return {vm.id: describe_memory(outlook, vm) for vm in outlook.judged_vms}
+    return {vm.id: describe_memory(outlook, vm) for vm in outlook.list_worst_first()}
+
+
+def sum_up(outlook: MemoryOutlook, judgments: Collection[Remark]) -> Remark:
+    """Return the judgment on the VM that fares worst, or a sentence on all of them if none is in trouble."""
+    worst = max(judgments, key=seriousness)
+    if len(judgments) == 1 or worst.rating not in (Rating.GOOD, NEUTRAL):
+        return worst
+    is_hypothetical = outlook.is_hypothetical
+    if any(judgment.rating is NEUTRAL for judgment in judgments):
+        static_count = sum(not outlook.drafted_settings(vm).dynamic for vm in outlook.judged_vms)
+        if not static_count:
+            return next(judgment for judgment in judgments if judgment.rating is NEUTRAL)
+        templates = ("{count} of {whole} VMs has static memory", "{count} of {whole} VMs have static memory")
+        headline = counted(static_count, *templates, whole=len(judgments))
+        if static_count == len(judgments):
+            headline = tr("All {count} VMs have static memory", count=static_count)
+        return MemoryRemark(NEUTRAL, headline, "", worst.subject, lines=(headline,))
+    template = "All {count} VMs will have enough" if is_hypothetical else "All {count} VMs have what they need"
+    if any(isinstance(one, MemoryRemark) and one.is_only_for_now for one in judgments):
+        template = "All {count} VMs would have enough now" if is_hypothetical else "All {count} VMs have enough now"
+    headline = tr(template, count=len(judgments))
+    return MemoryRemark(Rating.GOOD, headline, "", worst.subject, lines=(headline,))
 
 
 def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAnswer:
     """Return whether the VMs get what they need, together with the warnings of their checks."""
     judgments = _judgments(outlook)
-    lead = judgments[outlook.shown_vm.id]
+    summary = lead = sum_up(outlook, judgments.values())
     reasons = [judgment for judgment in judgments.values() if judgment.rating.is_trouble]
     reasons += map(describe_shortage, find_shortages(outlook))
     if any(reason.code == UNMET_DEMAND for reason in reasons):
@@ -186,19 +209,23 @@ def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAn
     reasons += notes_on_maximum(outlook)
     figures = tuple(large_figures(outlook))
     brief = extended(Brief("", figures=figures).with_lead(lead), reasons, details)
-    if brief.code == DEMAND_ABOVE_LIMIT and (shortage := next(find_shortages(outlook), None)):
+    if (
+        brief.code == DEMAND_ABOVE_LIMIT
+        and not outlook.is_for_several
+        and (shortage := next(find_shortages(outlook), None))
+    ):
         brief = replace(brief, figures=shortage_figures(shortage))
     elif brief.code == UNMET_DEMAND and not any(judgment.key == brief.lead.key for judgment in judgments.values()):
         # The memory that is free now would seem to contradict it, and the sentence has the figures that matter.
         brief = replace(brief, figures=())
     leader = find_worse_reason(lead.rating, reasons) or lead
-    is_judgment = any(leader is judgment for judgment in judgments.values())
+    is_judgment = any(leader is judgment for judgment in (summary, *judgments.values()))
     leading_judgment = leader if is_judgment and isinstance(leader, MemoryRemark) else None
     return _FullAnswer(brief, leading_judgment, _list_outcome_lines(brief, lead, leader))
 
 
 def _list_outcome_lines(brief: Brief, lead: Remark, leader: Remark) -> list[str]:
-    """An outcome is the judgment on the VM in view, which has made way for a worse reason."""
+    """An outcome is the judgment on the VMs, which has made way for a worse reason."""
     if brief.outcome and isinstance(lead, MemoryRemark) and not is_made_conditional(lead.rating, leader):
         return [as_sentence(line) for line in lead.lines]
     return [brief.outcome]
@@ -206,9 +233,7 @@ def _list_outcome_lines(brief: Brief, lead: Remark, leader: Remark) -> list[str]
 
 def find_shortages(outlook: MemoryOutlook) -> Iterator[MemoryShortage]:
     """Yield the VMs whose own limits are too low, in the order in which the answer names them."""
-    shown = outlook.shown_vm
-    others = (vm for vm in outlook.judged_vms if vm.id != shown.id)
-    return filter(None, map(outlook.find_shortage, (shown, *others)))
+    return filter(None, map(outlook.find_shortage, outlook.list_worst_first()))
 
 
 def slow_balloon_note(outlook: MemoryOutlook) -> str:
@@ -315,7 +340,7 @@ def _notes_on_static(vm: VirtualMachine) -> Iterator[str]:
 
 def _note_on_several(rating: Rating) -> str:
     if rating is Rating.GOOD:
-        return tr("No other selected VM is held back by its settings or its node.")
+        return tr("None is held back by its settings or its node.")
     return ""
 
 
@@ -328,7 +353,7 @@ def remedy_for_shortage(outlook: MemoryOutlook, code: str) -> Fix | None:
         return offer_cure(next(find_shortages(outlook), None))
     if code != UNMET_DEMAND:
         return None
-    candidates = [outlook.shown_vm, *outlook.judged_vms]
+    candidates = outlook.list_worst_first()
     worst_vm = max(candidates, key=lambda vm: seriousness(describe_memory(outlook, vm)))
     remark = describe_memory(outlook, worst_vm)
     return _higher_weight(outlook, worst_vm) if isinstance(remark, MemoryRemark) and remark.is_node_full else None
@@ -347,7 +372,8 @@ def _higher_weight(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
 
 
 def _while_active(job: MemoryJob) -> Brief:
-    figures = (*time_figures(job), *large_figures(job.outlook))[:_MAX_FIGURES]
+    sizes = () if job.outlook.is_for_several else large_figures(job.outlook)  # The rows have those of several.
+    figures = (*time_figures(job), *sizes)[:_MAX_FIGURES]
     return brief_of(_progress_text(job), Rating.IN_PROGRESS, _mishaps(job), figures=figures)
 
 
@@ -357,7 +383,15 @@ def _progress_text(job: MemoryJob) -> str:
         return tr("Applying the settings...")
     if len(restarts) > 1:
         done = sum(task.state.has_ended for task in restarts)
-        return tr("Restarting {count} VMs. Finished so far: {done}.", count=len(restarts), done=done)
+        down = [task for task in restarts if not task.state.has_ended and task.phase is not Phase.WAITING_FOR_TURN]
+        if not down:
+            return tr("{done} of {count} VMs have restarted.", done=done, count=len(restarts))
+        names = few_names([job.bridge.task_log.vm_name_of(task) for task in down])
+        templates = (
+            "{vms} is restarting. {done} of {whole} are back.",
+            "{vms} are restarting. {done} of {whole} are back.",
+        )
+        return counted(len(down), *templates, vms=names, done=done, whole=len(restarts))
     (restart,) = restarts
     return _describe_restart(restart, job.bridge.task_log.vm_name_of(restart))
 

@@ -56,6 +56,8 @@ class MemoryRemark(Remark, frozen=True, gc=False):
     """Whether the VM lacks more than its buffer."""
     is_node_full: bool = False
     """Whether other VMs have the memory that it lacks."""
+    is_only_for_now: bool = False
+    """Whether good news only rests on the present demand."""
 
     def followed_by(self, line: str) -> MemoryRemark:
         """Return the remark with one more sentence."""
@@ -187,7 +189,9 @@ class MemoryDiagnosis:
             reasons += [tr("No history of its demand was read."), highest]
         else:
             reasons = [highest, *reasons, tr("Its history has hourly means, which hide shorter peaks.")]
-        return reduce(MemoryRemark.followed_by, reasons, replace(good_news, text=headline, lines=(headline,)))
+        is_only_for_now = peak.basis is DemandBasis.MOMENTS
+        shortened = replace(good_news, text=headline, lines=(headline,), is_only_for_now=is_only_for_now)
+        return reduce(MemoryRemark.followed_by, reasons, shortened)
 
     # Too little
 
@@ -205,6 +209,10 @@ class MemoryDiagnosis:
             if peak is not None and is_starving(peak.size_bytes, reachable_bytes):
                 demand_bytes = max(demand_bytes, peak.size_bytes)
         return demand_bytes
+
+    def _told_demand_bytes(self, demand_bytes: float) -> float:
+        """Return what a sentence gives as the highest demand. It's the peak of the large figure beside it."""
+        return max(demand_bytes, 0.0 if self.peak is None else self.peak.size_bytes)
 
     def _held_back(self) -> MemoryRemark | None:
         """Name the tightest limit, because raising another one wouldn't help."""
@@ -236,7 +244,7 @@ class MemoryDiagnosis:
         if wanted_bytes <= reachable_bytes + _FULL_BYTES or doubt_on_free_memory(cluster, self.vm.owner):
             return None
         reason = "It can give {size} at most, for a demand of up to {demand}."
-        size, demand = _compared(reachable_bytes, demand_bytes)
+        size, demand = _compared(reachable_bytes, self._told_demand_bytes(demand_bytes))
         remark = self._remark(SHORTAGE_RATING, "{node} is too small for {vm}", reason, size=size, demand=demand)
         remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
         return _Limit(reachable_bytes, self._as_unmet_demand(remark), is_of_node=True)
@@ -273,7 +281,7 @@ class MemoryDiagnosis:
             reason = "{vm} will get {size} for a demand of up to {demand}."
             if self._shrinks_at_the_end():
                 reason = "{vm} will get less than {size} for a demand of up to {demand}."
-            size, demand = _compared(shortage.assigned_bytes, shortage.demand_bytes)
+            size, demand = _compared(shortage.assigned_bytes, self._told_demand_bytes(shortage.demand_bytes))
             remark = self._remark(SHORTAGE_RATING, headline, reason, size=size, demand=demand)
             effect = "Its guest will be short of memory." if starves else "That will leave less than its buffer."
             remark = remark.followed_by(tr(effect))

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, as_sentence
 from hvgui.cluster.results.harm import INTERRUPTS, NOT_FORECAST
@@ -13,8 +15,14 @@ from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.vms.restart_time import format_restart
-from hvgui.gui.features.vms.memory.answer import describe_memory, find_shortages, notes_on_maximum, slow_balloon_note
-from hvgui.gui.features.vms.memory.diagnosis import MemoryRemark, describe_shortage
+from hvgui.gui.features.vms.memory.answer import (
+    describe_memory,
+    find_shortages,
+    notes_on_maximum,
+    slow_balloon_note,
+    sum_up,
+)
+from hvgui.gui.features.vms.memory.diagnosis import MemoryRemark, describe_shortage, seriousness
 from hvgui.gui.features.vms.memory.figures import large_figures, more_figures, shortage_figures
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
@@ -47,10 +55,14 @@ def draft_words(job: MemoryJob) -> Brief:
     return replace(words, details=(*words.details, more_figures(outlook)))
 
 
+def _describe_each(outlook: MemoryOutlook) -> list[Remark]:
+    return [describe_memory(outlook, vm) for vm in outlook.list_worst_first()]
+
+
 def _reword_shortages(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Iterator[MemoryRemark]:
-    """Yield those of the judge's reasons that the graphs explain, beginning with the VM in view."""
+    """Yield those of the judge's reasons that the graphs explain, beginning with the VM that fares worst."""
     untold = {reason.key for reason in reasons}
-    described = (describe_memory(outlook, vm) for vm in (outlook.shown_vm, *outlook.judged_vms))
+    described = sorted(_describe_each(outlook), key=seriousness, reverse=True)
     for remark in (*described, *map(describe_shortage, find_shortages(outlook))):
         if isinstance(remark, MemoryRemark) and remark.key in untold:
             untold.remove(remark.key)
@@ -67,17 +79,18 @@ def _led_by_shortage(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) 
 
 def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief:
     """Promise enough memory only if nothing says otherwise: a minute's forecast doesn't know the week."""
-    vm = outlook.shown_vm
-    described = describe_memory(outlook, vm)
+    vm = outlook.judged_vms[0]
+    described = sum_up(outlook, _describe_each(outlook))
     is_denied = _is_node_short(outlook, reasons)
     notes = notes_on_maximum(outlook)
-    if described.rating in (Rating.GOOD, NEUTRAL) and isinstance(described, MemoryRemark) and not is_denied:
+    leads = described.rating is Rating.GOOD or (described.rating is NEUTRAL and not outlook.is_for_several)
+    if leads and isinstance(described, MemoryRemark) and not is_denied:
         headline, *lines = described.lines
     else:
         count = len(outlook.draft.changes)
         name = outlook.cluster.vms[next(iter(outlook.draft.changes))].name
         headline = counted(count, "{vm} gets its new settings", "{count} VMs get their new settings", vm=name)
-        is_told = is_denied or any(reason.subject == vm.name for reason in reasons)
+        is_told = is_denied or any(reason.subject in (vm.name, described.subject) for reason in reasons)
         lines = [] if is_told else [as_sentence(described.text)]
     if reasons:
         words = Brief(headline, Rating.GOOD, tuple(notes), code=PROMISE)
@@ -94,8 +107,8 @@ def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief
 
 
 def _is_node_short(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> bool:
-    margin = MarginKey(StandingQuestion.MEMORY, outlook.shown_vm.owner)
-    return any(reason.margin is not None and reason.margin.covers(margin) for reason in reasons)
+    margins = {MarginKey(StandingQuestion.MEMORY, vm.owner) for vm in outlook.judged_vms}
+    return any(reason.margin is not None and any(map(reason.margin.covers, margins)) for reason in reasons)
 
 
 def _describe_scope(outlook: MemoryOutlook) -> str:
@@ -113,24 +126,46 @@ def _describe_restart(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark])
     """The interruption is certain, so it comes before any shortage."""
     vms = [outlook.cluster.vms[vm] for vm in outlook.draft.restarted_vms if vm in outlook.cluster.vms]
     headline = tr("{vms} will restart", vms=few_names([vm.name for vm in vms]))
-    if len(vms) == 1 and any(shortage.key == (DEMAND_ABOVE_LIMIT, vms[0].name) for shortage in shortages):
-        headline = tr("{vm} will restart with too little memory", vm=vms[0].name)
-    clients = ""
-    if outlook.is_measured or not counts_clients(outlook.cluster, (vm.id for vm in vms)):
-        clients = counted(len(vms), "Its clients", "Their clients")
-    elif count := sum(vm.clients.connections for vm in vms):
-        clients = counted(count, "{count} client", "{count} clients")
-    template = "{clients} will be disconnected for about {time}." if clients else "That takes about {time}."
-    effect = tr(template, clients=clients, time=format_restart(outlook.cluster, outlook.restart_seconds or 0.0))
+    restarted = {vm.name for vm in vms}
+    too_small = (one.subject for one in shortages if one.code == DEMAND_ABOVE_LIMIT and one.subject in restarted)
+    if worst := next(too_small, ""):
+        headline = tr("{vm} will restart with too little memory", vm=worst)
+    effect = _describe_downtime(outlook, vms[0]) if len(vms) == 1 else _describe_turns(outlook, vms)
     words = Brief(headline, Rating.GOOD, (*shortages, *notes_on_maximum(outlook)), outcome=effect, code=INTERRUPTS)
-    described = describe_memory(outlook, outlook.shown_vm)
+    described = sum_up(outlook, _describe_each(outlook))
     good_news = as_sentence(described.text) if described.rating is Rating.GOOD and not shortages else ""
-    return with_explanations(words, [tr("They will be off at the same time.") if len(vms) > 1 else "", good_news])
+    return with_explanations(words, [good_news])
+
+
+def _describe_downtime(outlook: MemoryOutlook, vm: VirtualMachine) -> str:
+    clients = ""
+    if outlook.is_measured or not counts_clients(outlook.cluster, (vm.id,)):
+        clients = tr("Its clients")
+    elif vm.clients.connections:
+        clients = counted(vm.clients.connections, "{count} client", "{count} clients")
+    template = "{clients} will be disconnected for about {time}." if clients else "That takes about {time}."
+    start_seconds, end_seconds = outlook.restart_span(vm) or (0.0, outlook.restart_seconds or 0.0)
+    return tr(template, clients=clients, time=format_restart(outlook.cluster, end_seconds - start_seconds))
+
+
+def _describe_turns(outlook: MemoryOutlook, vms: Sequence[VirtualMachine]) -> str:
+    """Each VM is only down for its own restart."""
+    spans = sorted(filter(None, map(outlook.restart_span, vms)))
+    lengths = sorted(end_seconds - start_seconds for start_seconds, end_seconds in spans)
+    if not lengths:
+        return ""
+    shortest, longest = (format_restart(outlook.cluster, seconds) for seconds in (lengths[0], lengths[-1]))
+    time = tr("about {time}" if shortest == longest else "up to {time}", time=longest)
+    take_turns = all(earlier[1] <= later[0] for earlier, later in pairwise(spans))
+    template = "{count} VMs restart in turn, each down for {time}." if take_turns else "Each is down for {time}."
+    return tr(template, count=len(vms), time=time)
 
 
 def _list_figures(
     outlook: MemoryOutlook, shortages: Sequence[MemoryRemark], reasons: Sequence[Remark]
 ) -> tuple[Figure, ...]:
+    if outlook.is_for_several:
+        return tuple(large_figures(outlook))
     if shortages and shortages[0].code == DEMAND_ABOVE_LIMIT and (shortage := next(find_shortages(outlook), None)):
         return shortage_figures(shortage)
     if not shortages and _is_node_short(outlook, reasons):

@@ -24,6 +24,7 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_lasting_demand
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, DEMAND, MemoryOutlook, MemoryPath
+from hvgui.gui.features.vms.memory.selection import figures_of_selection
 from hvgui.gui.model.labels.states import MEMORY_STATES
 from hvgui.gui.model.labels.vms import shows_unmonitored
 from hvgui.gui.style.translate import tr
@@ -49,7 +50,10 @@ class _Sizes(NamedTuple):
 
 
 def large_figures(outlook: MemoryOutlook) -> Iterator[Figure]:
-    """Yield what the VM in the graphs has and demands, and what its node has left: now, or after a drafted change."""
+    """Yield what the VMs have and demand, and what the node of a single one has left: now, or after a change."""
+    if outlook.is_for_several:
+        yield from figures_of_selection(outlook)
+        return
     cluster = outlook.cluster
     vm = outlook.shown_vm
     node = cluster.nodes[vm.owner]

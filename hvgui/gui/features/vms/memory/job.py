@@ -38,7 +38,7 @@ class MemoryJob(Job[MemoryDraft]):
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
-        self.outlook = MemoryOutlook(bridge, self.forecast, vms)
+        self.outlook = MemoryOutlook(bridge, self.forecast, self.vms)
         self.phase_changed.connect(self._resume_forecast)
 
     @classmethod

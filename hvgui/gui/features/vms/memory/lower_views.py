@@ -30,6 +30,8 @@ class LowerViews(QWidget):
         self._outlook = outlook
         self._demand_decides = False
         self._user_wants_demand: bool | None = None
+        self._is_folded = outlook.is_for_several
+        """The rows of several VMs have the room, until the user asks for a view."""
         self.demand = push_button("", "view demand", self._select_demand)
         self.node = push_button("", "view node memory", partial(self._select, wants_demand=False))
         for button in (self.demand, self.node):
@@ -49,8 +51,8 @@ class LowerViews(QWidget):
         if not self._is_user_busy():
             self._follow_answer()
         wants_demand = self._demand_decides if self._user_wants_demand is None else self._user_wants_demand
-        self.demand.setChecked(wants_demand and peak is not None)
-        self.node.setChecked(offers_node and not self.demand.isChecked())
+        self.demand.setChecked(wants_demand and peak is not None and not self._is_folded)
+        self.node.setChecked(offers_node and not self.demand.isChecked() and not self._is_folded)
         self.node.setVisible(offers_node)
 
     def _is_user_busy(self) -> bool:
@@ -80,4 +82,6 @@ class LowerViews(QWidget):
 
     def _select(self, *, wants_demand: bool) -> None:
         self._user_wants_demand = wants_demand
+        clicked = self.demand if wants_demand else self.node
+        self._is_folded = self._outlook.is_for_several and not clicked.isChecked()
         self.selected.emit()

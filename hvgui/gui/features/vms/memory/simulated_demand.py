@@ -116,9 +116,10 @@ class SimulatedDemand(QFrame):
         self.refresh()
 
     def _lay_out(self) -> None:
+        self._heading = WrappedLabel(tr("Simulate a demand"), role="strong")
         self.setLayout(
             vbox(
-                WrappedLabel(tr("Simulate a demand"), role="strong"),
+                self._heading,
                 self.slider,
                 hbox(Label(tr("Demand")), spring(), self.amount),
                 self.amount.question,
@@ -135,6 +136,8 @@ class SimulatedDemand(QFrame):
     def refresh(self) -> None:
         """Follow the guest's demand, unless the user is changing it, and update what is available."""
         vm = self._outlook.shown_vm
+        if self._outlook.is_for_several:
+            self._heading.setText(tr("Simulate a demand of {vm}", vm=vm.name))
         why_not = self._context.past_reason
         for control in (self.slider, self.amount, self.amount.question, self.pattern):
             enable_unless(control, why_not)

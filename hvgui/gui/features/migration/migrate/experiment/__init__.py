@@ -1,1 +1,1 @@
-"""Try other conditions: a view of Migrate in which two sliders change the forecast, and nothing else."""
+"""The other conditions of a live migration: the speed of its network, and the memory writes of its guest."""

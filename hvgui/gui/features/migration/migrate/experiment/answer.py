@@ -37,7 +37,8 @@ from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
-from hvgui.lab.forecasts.experiments.migration_experiment import ExperimentForecast, MigrationConditions, Notice
+from hvgui.lab.forecasts.experiments.conditions import Notice
+from hvgui.lab.forecasts.experiments.migration_experiment import ExperimentForecast, MigrationConditions
 from hvgui.requests.checks.nodes.silent_nodes import silent_node_doubts
 from hvgui.requests.core.request import vm_name
 

@@ -17,14 +17,15 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.comparison_side import forecast_stream
 from hvgui.gui.features.migration.migrate.charts import ABOUT_MEMORY_LEFT, MigrationCharts, with_rough_blackout
 from hvgui.gui.features.migration.migrate.curves import shaded_setup
-from hvgui.gui.features.migration.migrate.experiment.tracks import SCALES
+from hvgui.gui.features.migration.migrate.experiment.scales import SCALES
 from hvgui.gui.features.migration.migrate.steady_labels import label_bars, label_blackout
 from hvgui.gui.graphs.axes import Clock, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart, until_moment
 from hvgui.gui.graphs.migration_drawing import pause_bands, stall_bands
 from hvgui.gui.graphs.painted.pass_chart import PassBar, bars_of
-from hvgui.gui.graphs.plotting.plot import Drawing, ShadedBand
+from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.jobs.experiment.timeless_chart import TimelessChart
 from hvgui.gui.measurements.migration_series import MigrationSeries, series_of_ended
 from hvgui.gui.measurements.recordings import MigrationRecording
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
@@ -73,23 +74,12 @@ class _Run:
         return np.array(times), np.array(values, dtype=float)
 
 
-class _TimelessChart(LiveChart):
-    """A chart of forecasts only. It has no present, so its legend has no latest values."""
-
-    def _figures(self, drawing: Drawing) -> list[str | None]:
-        return [None if figure is None else "" for figure in super()._figures(drawing)]
-
-    def _past_line_names(self) -> list[str]:
-        """The solid line is a forecast too."""
-        return [tr("{name} (forecast)", name=curve.name) for curve in self.curves]
-
-
 class ExperimentGraphs(MigrationCharts):
     """The charts of Migrate with two forecasts. They may have different numbers of passes."""
 
     def __init__(self, bridge: Bridge, steady: SteadyTimes) -> None:
         self._steady = steady
-        super().__init__(bridge, _TimelessChart)
+        super().__init__(bridge, TimelessChart)
         self._until_seconds = 0.0
         for chart in self.buttons:
             chart.restyle(replace(chart.style_of_chart, clock=Clock.SINCE))

@@ -7,7 +7,6 @@ from dataclasses import replace
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.rules.storage.offloading import zeroing_offload
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
@@ -51,8 +50,7 @@ class AddDiskGraphs(QWidget):
 def list_views(job: AddDiskJob) -> list[GraphView]:
     """Return the views of a job that fills a file with zeros, or else the guest's own traffic, or else the phases."""
     words = JobWords(counted(len(job.added.created), "New disk", "New disks"), last_mark=LaneStage.ATTACH)
-    zeroed = (disk for disk in job.added.created if not zeroing_offload(job.cluster, disk).is_metadata_only)
-    if job.added.writing_bytes and (any(zeroed) or job.drawn_range is not None):
+    if job.moves_data:
         return writing_views(job, job.places, job.added.writing_bytes, words)
     if job.added.created and not job.added.writing_bytes:
         words = words._replace(first_mark=LaneStage.CREATE)

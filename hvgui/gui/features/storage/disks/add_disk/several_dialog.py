@@ -14,6 +14,7 @@ from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisksFi
 from hvgui.gui.features.storage.disks.add_disk.several_form import SeveralVmsForm
 from hvgui.gui.jobs.afterward.titles import JobSides
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.experiment.writing.mode import WritingExperimentMode
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.graph_dialog import PictureArea
@@ -44,6 +45,7 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
         super().__init__(context, job, form, PictureArea(graph))
         self.form = form
         self.graph = graph
+        self.experiment = WritingExperimentMode(self)
         graph.view_selected.connect(self.draw)
 
     def job_sides(self) -> JobSides:

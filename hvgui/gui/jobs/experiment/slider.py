@@ -1,4 +1,4 @@
-"""A logarithmic slider whose track shows where clients would notice, with a mark at the real value."""
+"""A logarithmic slider whose track shows where others would notice a job, with a mark at the real value."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from PySide6.QtCore import QEvent, QPointF, QRectF, QSignalBlocker, QSize, Qt, S
 from PySide6.QtGui import QBrush, QColor, QHelpEvent, QMouseEvent, QPainter, QPaintEvent
 from PySide6.QtWidgets import QSlider, QToolTip, QWidget
 
-from hvgui.gui.features.migration.migrate.experiment.tracks import Track
 from hvgui.gui.graphs.colors import pale
+from hvgui.gui.jobs.experiment.tracks import Track
 from hvgui.gui.style.painting import draw_line, line_pen, smooth_painter
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.experiments.migration_experiment import Notice
+from hvgui.lab.forecasts.experiments.conditions import Notice
 
 _HANDLE_RADIUS = 9.0
 _TRACK_HEIGHT = 8.0
@@ -23,17 +23,10 @@ _MARGIN = _HANDLE_RADIUS + 1
 _LABEL_GAP = 8.0
 _PAGE_STEPS = 9
 """Page Up and Page Down change the value tenfold."""
-_TIPS = {
-    None: "At {value}, the migration hasn't been tried yet.",
-    Notice.NO: "At {value}, clients wouldn't notice.",
-    Notice.MAYBE: "At {value}, clients might notice.",
-    Notice.YES: "At {value}, clients would notice.",
-    Notice.UNKNOWN: "At {value}, it isn't known whether clients would notice.",
-}
 
 
 class TrackSlider(QSlider):
-    """A slider over the stops of a `Track`. Stretches in which clients notice are hatched as well as amber."""
+    """A slider over the stops of a `Track`. Stretches in which others notice are hatched as well as amber."""
 
     stop_chosen = Signal(object)
     """Emitted with the value of the stop to which the user has moved it."""
@@ -91,7 +84,7 @@ class TrackSlider(QSlider):
             return super().event(event)
         track = self.track
         number = self._stop_at(event.pos().x())
-        tip = tr(_TIPS[track.notices[number]], value=track.scale.format(track.stops[number]))
+        tip = tr(track.scale.tips[track.notices[number]], value=track.scale.format(track.stops[number]))
         if track.stops[number] == track.real:
             tip += " " + tr("That is the real value.")
         QToolTip.showText(event.globalPos(), tip, self)

@@ -8,8 +8,8 @@ from PySide6.QtCore import QEvent, Qt, Signal
 from PySide6.QtWidgets import QLineEdit, QSizePolicy, QSpacerItem, QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.features.migration.migrate.experiment.slider import TrackSlider
-from hvgui.gui.features.migration.migrate.experiment.tracks import Track
+from hvgui.gui.jobs.experiment.slider import TrackSlider
+from hvgui.gui.jobs.experiment.tracks import Track
 from hvgui.gui.style.number_format import UnclearNumberError, localize_number, normalize_number
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import set_tone
@@ -31,6 +31,7 @@ class ConditionControl(QWidget):
 
     def __init__(self, heading: str, name: str, track: Track, parent: QWidget) -> None:
         super().__init__(parent)
+        self.scale = track.scale
         self._sentence = ""
         self._unit = ""
         """The unit of the value that was shown last. A number that is typed without a unit has it too."""

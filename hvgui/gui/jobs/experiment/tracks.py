@@ -1,42 +1,44 @@
-"""The two logarithmic scales of the sliders, and what the trials have found along one of them."""
+"""The logarithmic scale of a slider, and what the trials have found along it."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from typing import TypeVar
 
+import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.values.units import format_link_speed, format_rate
-from hvgui.gui.widgets.forms.quantity_field import LINK_SPEED, RATE
-from hvgui.lab.forecasts.experiments.migration_experiment import MigrationConditions, Notice, TrialResult
+from hvgui.lab.forecasts.experiments.conditions import Notice, Trial
 
 _ROUND_FIGURES = (1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0)
-_BITS_PER_BYTE = 8
+Conditions = TypeVar("Conditions", bound=msgspec.Struct)
 
 
 @dataclass(frozen=True)
 class ConditionScale:
-    """The values that one of the `MigrationConditions` can be given, in bytes per second."""
+    """The values that one of a job's conditions can be given, in bytes per second."""
 
     field: str
     low: float
     decades: int
     format: Callable[[float], str]
     parse: Callable[[str], float]
+    tips: Mapping[Notice | None, str]
+    """What a trial has found at `{value}`. None: there was none yet."""
 
     @property
     def high(self) -> float:
         """The last round step."""
         return self.low * 10.0**self.decades
 
-    def read(self, conditions: MigrationConditions) -> float:
+    def read(self, conditions: msgspec.Struct) -> float:
         """Return the value that belongs to this scale."""
         value: float = getattr(conditions, self.field)
         return value
 
-    def change(self, conditions: MigrationConditions, value: float) -> MigrationConditions:
+    def change(self, conditions: Conditions, value: float) -> Conditions:
         """Return the conditions with another value on this scale."""
         return replace(conditions, **{self.field: value})
 
@@ -47,11 +49,6 @@ class ConditionScale:
         return tuple(sorted(by_text.values()))
 
 
-LINK_SPEEDS = ConditionScale("link_bytes_per_second", 100e6 / _BITS_PER_BYTE, 3, format_link_speed, LINK_SPEED.read)
-MEMORY_WRITES = ConditionScale("write_bytes_per_second", 1e6, 4, format_rate, RATE.read)
-SCALES = (LINK_SPEEDS, MEMORY_WRITES)
-
-
 @dataclass(frozen=True)
 class Track:
     """The stops of a slider, each with its trial at the other slider's present value."""
@@ -60,12 +57,12 @@ class Track:
     real: float
     value: float
     stops: tuple[float, ...]
-    results: tuple[TrialResult | None, ...]
+    results: tuple[Trial | None, ...]
     """None: that stop hasn't been tried yet."""
 
     @property
     def notices(self) -> tuple[Notice | None, ...]:
-        """Whether clients would notice at each stop."""
+        """Whether others would notice at each stop."""
         return tuple(None if result is None else result.notice for result in self.results)
 
     @property

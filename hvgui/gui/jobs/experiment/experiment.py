@@ -2,28 +2,25 @@
 
 One calculation runs at a time: first the forecast of the real conditions, then that of the wanted ones, and then the
 trials for the tracks. While a slider is dragged, a forecast on its way may still arrive, so that the graphs move. The
-values that the slider has passed meanwhile are left out.
+values that the slider has passed meanwhile are left out. A large cluster gets sketches, and is judged once the slider
+rests.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.features.migration.migrate.experiment.tracks import SCALES, ConditionScale, Track
+from hvgui.gui.jobs.experiment.tracks import ConditionScale, Track
+from hvgui.gui.model.job_forecast import SKETCH_FROM_VMS
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
-from hvgui.lab.forecasts.experiments.migration_experiment import (
-    ExperimentForecast,
-    MigrationConditions,
-    MigrationRoute,
-    TrialResult,
-    requests_to_set,
-)
+from hvgui.lab.forecasts.experiments.conditions import Route, Trial, TriedForecast
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -33,21 +30,24 @@ _PATIENCE_MS = 400
 _VALID_NS = 300 * NANOSECONDS
 _RENEW_MS = 30_000
 _MAX_KEPT_FORECASTS = 100
+R = TypeVar("R", bound=Route)
+F = TypeVar("F", bound=TriedForecast)
 
 
-class Experiment(QObject):
-    """The forecasts of one live migration under the conditions that the user tries."""
+class Experiment(QObject, Generic[R, F]):
+    """The forecasts of one job under the conditions that the user tries."""
 
     changed = Signal()
 
-    def __init__(self, bridge: Bridge, route: MigrationRoute, parent: QObject) -> None:
+    def __init__(self, bridge: Bridge, route: R, scales: Sequence[ConditionScale], parent: QObject) -> None:
         super().__init__(parent)
         self._bridge = bridge
+        self._scales = scales
         self.route = route
         self.wanted = route.real
-        self.shown: ExperimentForecast | None = None
+        self.shown: F | None = None
         """The newest forecast. It may belong to conditions that the sliders have just left."""
-        self.reference: ExperimentForecast | None = None
+        self.reference: F | None = None
         """The forecast of the real conditions, from the same moment."""
         self.is_overdue = False
         """Whether `shown` is too far behind the sliders, or behind the lab, to be the answer."""
@@ -56,14 +56,17 @@ class Experiment(QObject):
         self.has_stopped_trying = False
         """Whether the trials have failed, so that the tracks stay incomplete."""
         self._start: bytes | None = None
-        self._asked: MigrationConditions | None = None
-        self._forecasts: dict[MigrationConditions, ExperimentForecast] = {}
-        self._trials: dict[MigrationConditions, TrialResult] = {}
+        self._asked: Any = None
+        self._forecasts: dict[Any, F] = {}
+        self._trials: dict[Any, Trial] = {}
         self._patience = DeferredCall("experiment patience", self, self._lose_patience, _PATIENCE_MS)
-        # This query comes first, so that a change of the lab stops the other two before they would ask again.
+        # This query comes first, so that a change of the lab stops the others before they would ask again.
         self._start_query = LiveQuery("experiment start", bridge, self, self._ask_for_start)
         self._forecast_query = LiveQuery("experiment forecast", bridge, self)
         self._trial_query = LiveQuery("experiment trials", bridge, self)
+        self._verdict_query = LiveQuery("experiment verdict", bridge, self)
+        self._verdict_query.answered.connect(self._take_forecast)
+        self._verdict_query.failed.connect(self._fail)
         self._start_query.outdated.connect(self._forget)
         self._start_query.answered.connect(self._take_start)
         self._start_query.failed.connect(self._fail)
@@ -77,11 +80,12 @@ class Experiment(QObject):
 
     # What the view does with it
 
-    def set_conditions(self, conditions: MigrationConditions) -> None:
+    def set_conditions(self, conditions: Any) -> None:
         """Forecast these conditions."""
         if conditions == self.wanted:
             return
         self.wanted = conditions
+        self._verdict_query.cancel()
         self.has_stopped_trying = False
         if self._start is None and self.failure:
             self._start_query.ask(at_once=True)
@@ -90,11 +94,11 @@ class Experiment(QObject):
             self._patience.start()
         self._advance()
 
-    def set_route(self, route: MigrationRoute) -> None:
-        """Start over if the real migration has changed. A slider that was on its real value stays on it."""
+    def set_route(self, route: R) -> None:
+        """Start over if the real job has changed. A slider that was on its real value stays on it."""
         if route == self.route:
             return
-        for scale in SCALES:
+        for scale in self._scales:
             if scale.read(self.wanted) == scale.read(self.route.real):
                 self.wanted = scale.change(self.wanted, scale.read(route.real))
         self.route = route
@@ -115,7 +119,8 @@ class Experiment(QObject):
     @property
     def is_busy(self) -> bool:
         """Whether a forecast or a trial is on its way."""
-        return any(query.is_busy for query in (self._start_query, self._forecast_query, self._trial_query))
+        queries = (self._start_query, self._forecast_query, self._verdict_query, self._trial_query)
+        return any(query.is_busy for query in queries)
 
     def track(self, scale: ConditionScale) -> Track:
         """Return what is known along one slider."""
@@ -135,19 +140,30 @@ class Experiment(QObject):
         if self.wanted in self._forecasts:
             self._forecast_query.cancel()  # It's older than the forecast that is shown now.
             self._show(self._forecasts[self.wanted])
-            self._ask_for_trials()
+            if self._forecasts[self.wanted].is_sketch:
+                self._ask_for_verdict()
+            else:
+                self._ask_for_trials()
         elif self._start is not None and not self._forecast_query.is_sent:
             self._trial_query.cancel()
             self._asked = self.wanted if self.route.real in self._forecasts else self.route.real
+            is_large = len(self._bridge.cluster.vms) >= SKETCH_FROM_VMS
             send = partial(self._bridge.session.experiment_forecast, self._start, self.route, self._asked)
-            self._forecast_query.ask_once(send, at_once=True)
+            self._forecast_query.ask_once(partial(send, is_sketch=is_large), at_once=True)
         self.changed.emit()
+
+    def _ask_for_verdict(self) -> None:
+        """The query's delay waits for the slider to rest."""
+        if self._start is not None and not self._verdict_query.is_busy and not self.failure:
+            self._asked = self.wanted
+            send = partial(self._bridge.session.experiment_forecast, self._start, self.route, self.wanted)
+            self._verdict_query.ask_once(partial(send, is_sketch=False))
 
     def _ask_for_trials(self) -> None:
         if self._start is None or self._trial_query.is_sent or self.has_stopped_trying:
             return
-        distances: dict[MigrationConditions, float] = {}
-        for track in map(self.track, filter(self._can_change, SCALES)):
+        distances: dict[Any, float] = {}
+        for track in map(self.track, filter(self._is_tried, self._scales)):
             for stop, result in zip(track.stops, track.results, strict=True):
                 if result is None:
                     distance = abs(track.share_of(stop) - track.share_of(track.value))
@@ -157,13 +173,15 @@ class Experiment(QObject):
             send = partial(self._bridge.session.experiment_trials, self._start, self.route, nearest_first)
             self._trial_query.ask_once(send, at_once=True)
 
-    def _can_change(self, scale: ConditionScale) -> bool:
-        """A slider that is off mustn't fail the trials of the other one."""
-        cluster = self._bridge.cluster
-        if self.route.migration.vm not in cluster.vms:
-            return False
-        requests = requests_to_set(cluster, self.route, scale.change(self.route.real, scale.high))
-        return not any(request.refusals(cluster) for request in requests[:1])
+    def why_fixed(self, scale: ConditionScale) -> str:
+        """Return why the lab doesn't let a slider move, or an empty string."""
+        real = self.route.real
+        other = scale.low if scale.read(real) == scale.high else scale.high
+        return self.route.why_refused(self._bridge.cluster, scale.change(real, other))
+
+    def _is_tried(self, scale: ConditionScale) -> bool:
+        """A slider that is off mustn't fail the trials of another one."""
+        return self.route.has_tracks and not self.why_fixed(scale)
 
     def _lose_patience(self) -> None:
         """A slow forecast of conditions that the sliders have left mustn't hold up the wanted one."""
@@ -187,7 +205,7 @@ class Experiment(QObject):
         self._patience.start()
         self._advance()
 
-    def _take_forecast(self, forecast: ExperimentForecast) -> None:
+    def _take_forecast(self, forecast: F) -> None:
         conditions = forecast.trial.conditions
         if len(self._forecasts) >= _MAX_KEPT_FORECASTS:
             self._forecasts = {self.route.real: self._forecasts[self.route.real]}
@@ -198,7 +216,7 @@ class Experiment(QObject):
             self._show(forecast)
         self._advance()
 
-    def _show(self, forecast: ExperimentForecast) -> None:
+    def _show(self, forecast: F) -> None:
         self.shown = forecast
         self.reference = self._forecasts[self.route.real]
         if self.is_current:
@@ -207,7 +225,7 @@ class Experiment(QObject):
         else:
             self._patience.start()
 
-    def _take_trials(self, results: tuple[TrialResult, ...]) -> None:
+    def _take_trials(self, results: tuple[Trial, ...]) -> None:
         self._trials.update((result.conditions, result) for result in results)
         self._advance()
 
@@ -229,6 +247,7 @@ class Experiment(QObject):
         self.changed.emit()
 
     def _discard_start(self) -> None:
+        self._verdict_query.cancel()
         self._forecast_query.cancel()
         self._trial_query.cancel()
         self._patience.stop()

@@ -1,0 +1,120 @@
+"""Jobs for several VMs in a lab with little room. The law on drawings compares the lines of each dialog meanwhile."""
+
+from __future__ import annotations
+
+import pytest
+from PySide6.QtWidgets import QScrollBar
+
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.results.afterward import RowTopic
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.model.objects import vm_ref
+from tests.harness.engine.tight_lab import tight_record
+from tests.harness.window.drawings.lines import agreeing_pairs
+from tests.harness.window.newcomer import Newcomer
+
+pytestmark = pytest.mark.thorough
+_APPS = ("APP0001", "APP0002", "APP0003", "APP0004", "APP0005")
+
+
+def _open(user: Newcomer, command: str, *names: str) -> JobDialog:
+    user.app.window.services.run_command(command, refs=tuple(vm_ref(user.vm(name).id) for name in names))
+    dialog = user.sees(JobDialog)
+    _settle(user, dialog)
+    return dialog
+
+
+def _settle(user: Newcomer, dialog: JobDialog, has_arrived=lambda: True) -> None:
+    job = dialog.job
+    user.until(lambda: has_arrived() and not job.draft.is_checking and not job.forecast.is_coming)
+    dialog.redraw()
+    assert [pair for pair in agreeing_pairs(dialog) if not pair.is_equal] == []
+
+
+def test_vms_that_are_left_out_count_as_slowed_in_card_and_graph(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    dialog = _open(user, "vm.add-disk", *_APPS, "BATCH0001")
+    dialog.page["disk kind"].value = DiskKind.FIXED
+    dialog.page["disk size"].value = 100 * GIB
+    _settle(user, dialog, lambda: dialog.job.draft.partial_refusals)
+
+    others = len(user.cluster.vms) - len(dialog.job.draft.requests)
+    assert dialog.graph.lower_chart.accessibleName().startswith(f"Disk latency of {others} other VMs")
+
+
+def test_typing_a_size_keeps_the_volume(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    dialog = _open(user, "vm.add-disk", "FILE0002")
+    dialog.page["disk kind"].value = DiskKind.FIXED
+    chosen = dialog.form.volumes.chosen
+
+    for gigabytes in (1, 17, 170, 1700):
+        dialog.page["disk size"].value = gigabytes * GIB
+        assert dialog.form.volumes.chosen == chosen
+
+
+def test_several_copies_have_one_share_of_their_volume(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record("370GiB", vms=("application server=4",))))
+    dialog = _open(user, "file.import-vm", "APP0001")
+    dialog.form.count.value = 3
+    _settle(user, dialog, lambda: len(dialog.job.draft.plan.copies) == 3)
+    assert "% full" in dialog.brief().text
+
+    dialog.form.count.value = 9
+    _settle(user, dialog, lambda: dialog.job.draft.obstacle)
+    user.presses("Make the 3 copies that fit")
+    _settle(user, dialog, lambda: len(dialog.job.draft.requests) == 3)
+
+
+def test_move_without_room_shows_the_shortage_and_moves_what_fits(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    dialog = _open(user, "vm.move-storage", *_APPS, "FILE0001", "FILE0002")
+    assert dialog.refusal.bars.isVisible()
+    assert not dialog.banner.afterward.isVisible()
+    fitting, extension = dialog.refusal.cures
+    assert extension.label.startswith("Extend")
+
+    dialog.apply_fix(fitting)
+    _settle(user, dialog, lambda: dialog.job.draft.requests)
+
+    assert "left out" in dialog.brief().text
+    assert dialog.brief().rating is Rating.WARNING
+    assert not dialog.form._chooser.chosen_option.missing_bytes
+    assert not dialog.picture.isVisible()
+    dialog.banner.afterward.items[RowTopic.SPACE].click()
+    assert dialog.picture.isVisible()
+
+
+def test_memory_that_no_placement_has_gets_no_migration_as_a_cure(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(tight_record()))
+    dialog = _open(user, "vm.memory", *_APPS)
+    dialog.form.maximum.value = 16 * GIB
+    dialog.form.startup.value = 14 * GIB
+    _settle(user, dialog, dialog.refusal.isVisible)
+
+    assert [cure.label.split()[0] for cure in dialog.refusal.cures] == ["Use"]
+    assert all(candidate.missing_bytes > 0 for candidate in dialog.refusal.bars.candidates)
+
+
+def test_each_vm_has_a_row_and_is_only_down_in_its_turn(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(sample("medium-business-6")))
+    dialog = _open(user, "vm.memory", "RDS03", "SQL01", "RDS01", "RDS02")
+    dialog.form.dynamic.control.click()
+    dialog.form.startup.value = 16 * GIB
+    dialog.form.maximum.value = 32 * GIB
+    _settle(user, dialog, lambda: dialog.job.draft.restarted_vms)
+    before = dialog.brief()
+    assert before.sentence == "SQL01 will restart with too little memory"
+    assert "each down for about 1 min" in before.outcome.replace("\N{NO-BREAK SPACE}", " ")
+    assert [row[0] for row in dialog.rows.table().rows] == ["RDS01", "RDS02", "RDS03", "SQL01"]
+    assert not [bar for bar in dialog.findChildren(QScrollBar) if bar.isVisible() and bar.maximum()]
+
+    dialog.rows.choose(1)
+    _settle(user, dialog)
+    (band,) = dialog.graphs.chart.drawing.bands
+    assert (band.start_seconds, band.end_seconds) == dialog.rows.rows[1].restart
+    assert band.start_seconds == pytest.approx(dialog.rows.rows[0].restart[1])
+    assert (dialog.brief().sentence, dialog.brief().figures) == (before.sentence, before.figures)
