@@ -157,8 +157,8 @@ def _describe_turns(outlook: MemoryOutlook, vms: Sequence[VirtualMachine]) -> st
     shortest, longest = (format_restart(outlook.cluster, seconds) for seconds in (lengths[0], lengths[-1]))
     time = tr("about {time}" if shortest == longest else "up to {time}", time=longest)
     take_turns = all(earlier[1] <= later[0] for earlier, later in pairwise(spans))
-    template = "{count} VMs restart in turn, each down for {time}." if take_turns else "Each is down for {time}."
-    return tr(template, count=len(vms), time=time)
+    template = "The VMs take turns, each down for {time}." if take_turns else "Each is down for {time}."
+    return tr(template, time=time)
 
 
 def _list_figures(
