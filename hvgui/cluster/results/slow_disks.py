@@ -31,7 +31,7 @@ class DiskEffect(enum.Enum):
     """How sure it is that other VMs notice."""
 
     SLOW = enum.auto()
-    """Their mean latency, or even the low estimate for some of them, is slow for long."""
+    """The mean latency of the VMs, or even the low estimate for some, is slow for long."""
     LONGER_WAIT = enum.auto()
     """The estimate can't tell, or it doesn't last long."""
     UNKNOWN = enum.auto()

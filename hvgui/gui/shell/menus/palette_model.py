@@ -107,7 +107,7 @@ _MAX_NAME_WORDS = 4
 _WEIGHT_OF_NAME = 2.0
 """A named object counts like a name of a command that was typed in full."""
 _PLACE_WORDS = {Kind.NODE: "migrate", Kind.VOLUME: "move volume"}
-"""What it means if a VM is followed by such an object."""
+"""The words that are meant if a VM is followed by such an object."""
 _KINDS_WITH_OWN_NAMES = frozenset({Kind.VM, Kind.NODE, Kind.VOLUME, Kind.LUN, Kind.SAN})
 _GUESSES_BEFORE_OBJECT = 2
 
@@ -135,7 +135,7 @@ class Entry:
     destination: Ref | None = None
     """The node that was typed with a migration."""
     is_guess: bool = False
-    """Whether it only matches some of the typed words. One of the others may be a name, or a `not`."""
+    """Whether the entry only matches some of the typed words. One of the others may be a name, or a `not`."""
 
     @property
     def kinds(self) -> frozenset[Kind]:

@@ -21,14 +21,14 @@ _EMPTY_WORDS = frozenset(
 _WEAK_WORDS = frozenset(
     {"get", "on", "off", "up", "down", "out", "back", "vm", "new", "cluster", "node", "host", "what", "if"}
 )
-"""They only decide between commands that match another word."""
+"""Words that only decide between commands that match another word."""
 _WEAK_WEIGHT = 0.4
 _SCATTERED_SHARE = 0.5
 """What a word counts that a command only has in another of its names than the best one."""
 
 
 def _stem(word: str) -> str:
-    """Return the same for `crash`, `crashes` and `crashing`."""
+    """Return one stem for `crash`, `crashes` and `crashing`."""
     for ending in _ENDINGS:
         if word.endswith(ending) and len(word) - len(ending) >= _MIN_STEM_LETTERS and not word.endswith("ss"):
             return word.removesuffix(ending)

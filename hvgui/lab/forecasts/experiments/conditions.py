@@ -30,7 +30,7 @@ class Route(Protocol):
 
     @property
     def real(self) -> Any:
-        """Its conditions as the lab has them."""
+        """The job's conditions as the lab has them."""
 
     @property
     def has_tracks(self) -> bool:
@@ -57,8 +57,8 @@ class TriedForecast(Protocol):
 
     @property
     def trial(self) -> Trial:
-        """What it adds to the tracks."""
+        """What the forecast adds to the tracks."""
 
     @property
     def is_sketch(self) -> bool:
-        """Whether it still lacks what the judge needs."""
+        """Whether the forecast still lacks what the judge needs."""

@@ -74,7 +74,7 @@ class WritingForecast(msgspec.Struct, frozen=True, eq=False):
 
     @property
     def is_sketch(self) -> bool:
-        """Whether it still lacks what the judge needs."""
+        """Whether the forecast still lacks what the judge needs."""
         return self.preview.is_sketch
 
 

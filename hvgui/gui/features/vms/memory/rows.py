@@ -55,7 +55,7 @@ class MemoryRow(NamedTuple):
     peak_bytes: float | None
     """None: the guest's demand is a guess."""
     restart: tuple[float, float] | None
-    """When it's down, on the lab's clock."""
+    """When the VM is down, on the lab's clock."""
 
 
 class _Columns(NamedTuple):
