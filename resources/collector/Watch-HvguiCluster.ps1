@@ -82,7 +82,7 @@ $Parts = @{
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime'; Filter = 'JobType = 62' }
     )
     clock = @(
-        @{ Name = 'Clocks'; Namespace = 'root/cimv2'; Class = 'Win32_OperatingSystem'; Columns = 'LocalDateTime, CurrentTimeZone' }
+        @{ Name = 'Clocks'; Namespace = 'root/cimv2'; Class = 'Win32_OperatingSystem'; Columns = 'LocalDateTime, CurrentTimeZone, LastBootUpTime' }
     )
     loads = @(
         @{ Name = 'Processors'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_HvStats_HyperVHypervisorLogicalProcessor'

@@ -69,6 +69,8 @@ class NodeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     isolated_ms: int | None = None
     """The time of the first reading in its present isolation. `completed` sets this and `quarantined_ms`."""
     quarantined_ms: int | None = None
+    booted_ms: int | None = None
+    """When Windows last started on the node."""
 
 
 class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -129,7 +129,7 @@ def _completed_nodes(reading: LightReading, before: LightReading) -> tuple[NodeR
         answered_ms = None
         if node.silence is not None:
             answered_ms = before.time_ms if last.silence is None else (last.answered_ms or before.time_ms)
-        stated = node if reading.cluster_answers else replace(last, silence=node.silence)
+        stated = node if reading.cluster_answers else replace(last, silence=node.silence, booted_ms=node.booted_ms)
         nodes.append(replace(stated, answered_ms=answered_ms))
     return tuple(nodes)
 

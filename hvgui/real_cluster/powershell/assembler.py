@@ -31,6 +31,7 @@ from hvgui.exchange.recording.live_readings import (
 )
 from hvgui.real_cluster.powershell.guest_watch import GuestWatch
 from hvgui.real_cluster.powershell.known_names import KnownNames, usual_role_names
+from hvgui.real_cluster.powershell.node_boots import NodeBoots
 from hvgui.real_cluster.powershell.node_counters import NodeCounters
 from hvgui.real_cluster.powershell.node_jobs import NodeJobs
 from hvgui.real_cluster.powershell.protocol import NodeRow, Part, RoleRow, Rows, SummaryRow
@@ -84,6 +85,7 @@ class Assembler:
         self.utc_offset_minutes: int | None = None
         self.writing_nodes: frozenset[str] = frozenset()
         """The nodes on which a step writes files."""
+        self.boots = NodeBoots()
         self._guests = GuestWatch()
         self._questions = questions
         self._jobs: dict[str, NodeJobs] = {}
@@ -116,6 +118,7 @@ class Assembler:
     def on_answer(self, answer: TimedAnswer) -> None:
         """Store an answer, or its failures."""
         node = answer.computer
+        self.boots.on_answer(answer)
         self._failed.pop((node, answer.part), None)
         if answer.failures:
             self._failed[node, answer.part] = answer
@@ -161,7 +164,7 @@ class Assembler:
         """Return the state of the cluster by the recent answers."""
         cluster = self._recent_rows(self._cluster, now_ms)
         storage = self._recent_rows(self._storage, now_ms)
-        nodes = self._nodes(cluster, now_ms)
+        nodes = tuple(map(self._with_boot, self._nodes(cluster, now_ms)))
         node_spellings = {node.name.casefold(): node.name for node in nodes}
         answering = [node.name for node in nodes if node.silence is None]
         jobs = tuple(job for node in answering for job in self._job_readings(node, node_spellings))
@@ -248,6 +251,9 @@ class Assembler:
         # Without this, a node that has failed would seem to answer until its question is overdue.
         down = {name for name, row in rows.items() if node_reading(row, None).state is NodeState.DOWN}
         return tuple(node_reading(row, self._silence(name, now_ms, name in down)) for name, row in rows.items())
+
+    def _with_boot(self, node: NodeReading) -> NodeReading:
+        return node if node.silence is not None else replace(node, booted_ms=self.boots.booted_ms.get(node.name))
 
     def _silence(self, node: str, now_ms: int, is_down: bool = False) -> NoAnswerCause | None:
         is_waiting = self._questions.open_since_ms(node, Part.STATES) is not None

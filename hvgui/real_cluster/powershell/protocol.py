@@ -200,6 +200,7 @@ class ClockRow(_WmiRow, frozen=True):
 
     time_ms: Milliseconds = field(name="LocalDateTime")
     utc_offset_minutes: OffsetMinutes | None = field(default=None, name="CurrentTimeZone")
+    booted_ms: Milliseconds | None = field(default=None, name="LastBootUpTime")
 
 
 class ClusterNameRow(_WmiRow, frozen=True):

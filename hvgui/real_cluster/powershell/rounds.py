@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.powershell.assembler import Assembler
 from hvgui.real_cluster.powershell.event_watch import EventWatch
@@ -41,6 +41,7 @@ class Rounds:
         """The computers that this round has asked about the cluster."""
         self._moving: set[str] = set()
         """The nodes that VMs are leaving or going to."""
+        self._paused: set[str] = set()
         self._began_ms = 0
         self._read_ms = 0
         self._ends_ms: int | None = None
@@ -112,6 +113,7 @@ class Rounds:
         self._read_ms = now_ms
         self._has_news = False
         self._moving = _moving_nodes(reading)
+        self._paused = {node.name for node in reading.nodes if node.state is NodeState.PAUSED}
         self.events.detect_changes(reading)
         return reading
 
@@ -146,7 +148,10 @@ class Rounds:
             last = self.questions.last(node, Part.STATES)
             if last is not None and last.failure is not None and not last.failure.is_denied:
                 continue  # One question is enough to find out when it's back.
-            self._ask(node, Part.CLOCK, now_ms)
+            # The clock comes with the last boot. A drained node is about to restart.
+            is_drained = node in self._paused and not self._moving
+            may_have_booted = self._is_first or is_drained or node in self.assembler.boots.outdated
+            self._ask(node, Part.CLOCK, now_ms, at_once=may_have_booted)
             self._ask(node, Part.LOADS, now_ms)
             self._ask(node, Part.GUESTS, now_ms)
             self._ask(node, Part.TRAFFIC, now_ms, is_fast=node in self._moving)

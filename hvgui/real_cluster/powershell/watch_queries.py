@@ -47,7 +47,7 @@ WATCH_QUERIES = {
     "Addresses": WatchQuery(
         Part.GUESTS, "Msvm_GuestNetworkAdapterConfiguration", "IP addresses", "the IP addresses of its VMs"
     ),
-    "Clocks": WatchQuery(Part.CLOCK, "Win32_OperatingSystem", "Clock", "exactly when a job began"),
+    "Clocks": WatchQuery(Part.CLOCK, "Win32_OperatingSystem", "Clock", "exactly when a job began, or a restart"),
     "Processors": WatchQuery(
         Part.LOADS,
         f"{COUNTERS}HvStats_HyperVHypervisorLogicalProcessor",

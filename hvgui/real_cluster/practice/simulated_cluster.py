@@ -12,13 +12,16 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import UpdateRun
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot
+from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, disk_latency_seconds, disks_in_use
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, quorum_status
+from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
@@ -52,6 +55,7 @@ from hvgui.requests.vms.snapshots import TakeSnapshot
 DEFAULT_START_MS = 1_793_610_000_000
 """Monday, November 2, 2026, at 09:00 UTC."""
 _SAMPLE_SECONDS = 10
+_FIRST_UPTIME_MS = 26 * 86_400_000
 
 
 class SimulatedCluster:
@@ -63,6 +67,8 @@ class SimulatedCluster:
         self.world = new_world(replace(record, vms=tuple(map(_with_adapter_ids, record.vms))), seed)
         self.backed_up_vms: set[VmId] = set()
         """The VMs that a backup is working on. Their first checkpoint is that of the backup."""
+        self.pending_restarts: set[NodeId] = set()
+        """The nodes whose updates wait for a restart."""
         self.utc_offset_minutes = utc_offset_minutes
         self.clock_ahead_ms = 0
         """How far the dates in its inventories are ahead of the clock of the readings."""
@@ -76,6 +82,9 @@ class SimulatedCluster:
         self._started_ms: dict[VmId, int | None] = {}
         """None: the VM was last seen stopped."""
         self._booting: set[VmId] = set()
+        self._first_boot_ms = start_ms - _FIRST_UPTIME_MS
+        self._booted_ms: dict[str, int] = {}
+        self._off_nodes: set[NodeId] = set()
         self._vm_readings: dict[VmId, VmReading] = {}
         self._note_changes()
 
@@ -155,8 +164,22 @@ class SimulatedCluster:
         for changed in changes.records:
             if isinstance(changed, VirtualMachine):
                 self._note_power(changed)
+            elif isinstance(changed, Node):
+                self._note_boot(changed)
         for vm in changes.removed_vms:
             self._vm_readings.pop(vm, None)
+
+    def _note_boot(self, node: Node) -> None:
+        if not node.has_power:
+            self._off_nodes.add(node.id)
+            self.pending_restarts.discard(node.id)
+        elif node.id in self._off_nodes:
+            self._off_nodes.remove(node.id)
+            self._booted_ms[node.name] = self.now_ms
+
+    def booted_ms(self, node_name: str) -> int:
+        """Return when Windows last started on a node."""
+        return self._booted_ms.get(node_name, self._first_boot_ms)
 
     def _note_power(self, vm: VirtualMachine) -> None:
         """Let the uptime begin at power-on, as Hyper-V's does, even if no reading sees the VM stopped."""
@@ -201,12 +224,41 @@ class SimulatedCluster:
         answering = self._answering()
         silent = {node.name for node in self._noticed.values() if node.id not in answering}
         nodes = tuple(self._noticed.get(node.id, node) for node in record.nodes)
-        record = replace(record, nodes=nodes, vms=tuple(map(self._as_listed, record.vms)))
+        gaps = replace(record.gaps, update_run=record.gaps.update_run or UpdateRun.NONE)
+        record = replace(record, gaps=gaps, nodes=nodes, vms=tuple(map(self._as_listed, record.vms)))
         inventory = inventory_of(record, self._moment(self.world.now_ns))
         for section in ("hosts", "vms"):
             inventory[section] = _without_nodes(inventory[section], silent)
+        inventory["hosts"] = self._with_pending_restarts(inventory["hosts"])
+        if not record.is_standalone:
+            inventory["volumeStates"] = self._volume_states()
         inventory["samples"] = [self._sample_table(node) for node in sorted(answering)]
         return FullReading(self.now_ms, msgspec.json.encode(inventory))
+
+    def _with_pending_restarts(self, hosts: Value) -> Value:
+        pending = {self.world.cluster.nodes[node].name for node in self.pending_restarts}
+        tables = [host for host in hosts if isinstance(host, dict)] if isinstance(hosts, list) else []
+        return [
+            {**host, "Restart": {"RebootPending": host["ComputerName"] in pending, "RebootRequired": False}}
+            for host in tables
+        ]
+
+    def _volume_states(self) -> Value:
+        """Return how each node reaches each volume that is online."""
+        cluster = self.world.cluster
+        rows: list[Value] = []
+        for volume in cluster.volumes.values():
+            if volume.share or volume.state not in (VolumeState.DIRECT, VolumeState.REDIRECTED):
+                continue
+            lun = cluster.luns[volume.lun]
+            for node in cluster.up_nodes:
+                row: dict[str, Value] = {"Name": lun.name, "Node": node.name, "StateInfo": "Direct"}
+                if not cluster.pool.is_san(lun.san) and not reaches_lun(cluster, node.id, lun):
+                    row |= {"StateInfo": "BlockRedirected", "BlockRedirectedIOReason": "NoDiskConnectivity"}
+                elif volume.state is VolumeState.REDIRECTED:
+                    row["StateInfo"] = "FileSystemRedirected"
+                rows.append(row)
+        return rows
 
     def as_script_finds_it(self) -> Cluster:
         """Return the present cluster with what only Windows knows of it: backups, silences and IDs."""
@@ -255,7 +307,10 @@ class SimulatedCluster:
         cluster = self.world.cluster
         answering = self._answering()
         has_roles = self.cluster_answers
-        nodes = tuple(_node_reading(node, node.id in answering, has_roles) for node in self._noticed.values())
+        nodes = tuple(
+            _node_reading(node, self.booted_ms(node.name) if node.id in answering else None, has_roles)
+            for node in self._noticed.values()
+        )
         members = (vm for vm in cluster.vms.values() if vm.owner in self._noticed)
         vms = [vm for vm in members if vm.owner in answering or (has_roles and vm.highly_available)]
         queued = {task.vm for task in cluster.tasks.values() if task.state is TaskState.QUEUED and has_roles}
@@ -367,11 +422,13 @@ def _measured_or_nan(column: Column, rows: NDArray[np.int64], is_measured: NDArr
     return np.where(is_measured, column[rows], np.nan).astype(np.float32)
 
 
-def _node_reading(node: Node, answers: bool, cluster_answers: bool) -> NodeReading:
-    silence = None if answers else NoAnswerCause.NO_ANSWER
+def _node_reading(node: Node, booted_ms: int | None, cluster_answers: bool) -> NodeReading:
+    """Only a node that answers has a boot."""
+    silence = NoAnswerCause.NO_ANSWER if booted_ms is None else None
     if not cluster_answers:
-        return NodeReading(node.name, silence=silence)
-    return NodeReading(node.name, node.state, node.drain, node.quarantined_until_ns is not None, node.has_vote, silence)
+        return NodeReading(node.name, silence=silence, booted_ms=booted_ms)
+    is_quarantined = node.quarantined_until_ns is not None
+    return NodeReading(node.name, node.state, node.drain, is_quarantined, node.has_vote, silence, booted_ms=booted_ms)
 
 
 def _disk_bytes_per_second(sample: MetricsSample) -> Column:

@@ -209,6 +209,7 @@ class SimulatedWmi:
             "Win32_OperatingSystem": [
                 {
                     "LocalDateTime": self.truth.time_ms + self._ahead_ms(node),
+                    "LastBootUpTime": self.simulated.booted_ms(node) + self._ahead_ms(node),
                     "CurrentTimeZone": self.simulated.utc_offset_minutes,
                 }
             ],

@@ -80,7 +80,7 @@ TYPES = {
 ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|took|sessions|running|counts)\[[$\w.]+\]|\$worker\.RunspacePool")
 """Its own variables and tables. `${C:\\file}` or a property of a WMI object would be something else."""
 OUTSIDE_THE_EXTRACT = {
-    "Win32_OperatingSystem": "LocalDateTime CurrentTimeZone Version Caption",
+    "Win32_OperatingSystem": "LocalDateTime CurrentTimeZone LastBootUpTime Version Caption",
     "Win32_PerfRawData_Tcpip_NetworkInterface": (
         "Name BytesSentPersec BytesReceivedPersec Timestamp_PerfTime Frequency_PerfTime"
     ),

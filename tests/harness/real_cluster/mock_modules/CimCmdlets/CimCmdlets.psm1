@@ -42,7 +42,7 @@ function Get-CimInstance {
         foreach ($column in $columns) {
             $instance[$column] = $row[$column]
         }
-        foreach ($column in 'StartTime', 'LocalDateTime') {
+        foreach ($column in 'StartTime', 'LocalDateTime', 'LastBootUpTime') {
             if ($instance[$column]) { $instance[$column] = Get-Moment $row[$column] }
         }
         if ($null -ne $instance.ElapsedTime) { $instance.ElapsedTime = [timespan]::FromTicks(10000 * $row.ElapsedTime) }
