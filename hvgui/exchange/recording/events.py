@@ -68,6 +68,8 @@ class SeenChange(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     """How the configuration has changed, or why a query has failed."""
     wmi_class: str = ""
     error_number: int = 0
+    is_drained: bool = False
+    """Whether a node that went down was paused and ran no VM, as for a planned restart."""
 
 
 class CopiedPass(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Self
 
+from hvgui.cluster.results.watched_night import NightRecord
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.files.file_status import real_path
@@ -54,7 +55,7 @@ _DURABILITY = ("synchronous = FULL", "fullfsync = ON")
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
 
-Recorded = FullReading | LightReading | LogReading | RecordedEvent | StepRecord | ClockSetting
+Recorded = FullReading | LightReading | LogReading | RecordedEvent | StepRecord | NightRecord | ClockSetting
 
 
 class RecordingWriter:
@@ -186,6 +187,9 @@ class RecordingWriter:
             yield Row.of(RowKind.LOG_READING, recorded.time_ms << SERIAL_BITS, encoded(recorded))
         elif isinstance(recorded, StepRecord):
             yield Row.of(RowKind.STEP, recorded.time_ms << SERIAL_BITS, encoded(recorded))
+        elif isinstance(recorded, NightRecord):
+            # The order of these records counts, and the end of a forgotten night is earlier than its record.
+            yield Row.of(RowKind.NIGHT, (self._last_ms or 0) << SERIAL_BITS, encoded(recorded))
         elif not isinstance(recorded, FullReading):
             yield Row.of(RowKind.HAPPENING, recorded.time_ms << SERIAL_BITS, encoded(recorded))
         elif recorded.time_ms > self._last_full_ms:

@@ -16,6 +16,7 @@ The main tables are:
     STATE_CHANGES       The changes from poll to poll, from which incidents are rebuilt.
     LOG_READING         Excerpts of Windows' event logs.
     STEP                The real steps that hvgui has sent.
+    NIGHT               The plans of patch nights, and how they went.
 
 Most readings are stored as their difference from an earlier row, whose key is their base. To show a moment, the reader
 decodes the base and applies the difference. Losing a base would lose many rows, so the table SPARE has a copy of it.
@@ -38,6 +39,7 @@ import msgspec
 
 from hvgui.cluster.records.joined_logs import joined_excerpts
 from hvgui.cluster.records.windows_events import LogExcerpt
+from hvgui.cluster.results.watched_night import NightRecord, WatchedNight, nights_of
 from hvgui.exchange.recording.clock_history import ClockHistory, ClockSetting, offset_changes
 from hvgui.exchange.recording.condensing import DETAIL_MS
 from hvgui.exchange.recording.differences import ReadingDecoder
@@ -68,6 +70,7 @@ MALFORMED = (ValueError, IndexError, OverflowError, zlib.error, msgspec.DecodeEr
 _MAX_DETAILED_GRAPH_MS = 6 * HOUR_MS
 """A longer graph is drawn from averages, because reading each of its moments would take too long."""
 _STEPS = msgspec.msgpack.Decoder(StepRecord, strict=False)
+_NIGHTS = msgspec.msgpack.Decoder(NightRecord, strict=False)
 _LOG_READINGS = msgspec.msgpack.Decoder(LogReading, strict=False)
 _STATE_CHANGES = msgspec.msgpack.Decoder(StateChanges, strict=False)
 _HAPPENINGS = msgspec.msgpack.Decoder(RecordedEvent, strict=False)
@@ -301,6 +304,14 @@ class Recording:
             with self._skipping_damage():
                 records.append(upgrade_step(_STEPS.decode(row.payload)))
         return records
+
+    def nights(self) -> list[WatchedNight]:
+        """Return the patch nights that were begun, the oldest first."""
+        records: list[NightRecord] = []
+        for row in self._rows.rows(RowKind.NIGHT):
+            with self._skipping_damage():
+                records.append(_NIGHTS.decode(row.payload))
+        return nights_of(records)
 
     def load_history(self, from_ms: int, to_ms: int, max_rows: int) -> LoadHistory:
         """Return the loads of nodes, volumes and all VMs together. If there are more rows, they are averaged."""

@@ -23,7 +23,7 @@ from hvgui.exchange.files.sqlite_files import RECORDING_MARK, harden, sqlite_uri
 from hvgui.exchange.recording.errors import RecordingError
 
 APPLICATION_ID = int.from_bytes(RECORDING_MARK)
-VERSION = 8
+VERSION = 9
 """Raised when the tables change, or the records of steps, which a reader must neither skip nor misread."""
 PAGE_BYTES = 8_192
 MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23
@@ -65,9 +65,11 @@ class RowKind(enum.IntEnum):
     """Excerpts of Windows' logs, by when they were read. They stay as long as events do."""
     STATE_CHANGES = 15
     """See state_changes.py. They stay as long as events do."""
+    NIGHT = 16
+    """The records of patch nights. They are never dropped, and an anonymized copy has none."""
 
 
-NUMBERED = (RowKind.HAPPENING, RowKind.STEP, RowKind.LOG_READING)
+NUMBERED = (RowKind.HAPPENING, RowKind.STEP, RowKind.LOG_READING, RowKind.NIGHT)
 """The tables whose keys end with a serial number."""
 _TABLES_OF_VERSION_1 = frozenset(table for table in RowKind if table <= RowKind.WITH_PAST)
 

@@ -126,3 +126,11 @@ class FileJobSource(Protocol):
 
     def watch_file_jobs(self, nodes: frozenset[str]) -> None:
         """Ask these nodes for such jobs in each poll from now on, and no others."""
+
+
+@runtime_checkable
+class ScriptedSource(Protocol):
+    """A simulated ReadingSource, on which made-up colleagues work."""
+
+    are_colleagues_quiet: bool
+    """Whether they begin nothing new."""

@@ -15,8 +15,10 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.joined_logs import packed_excerpts
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.past_migrations import PastMigration
+from hvgui.cluster.records.past_nights import merged_nights
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.windows_events import LogExcerpt
+from hvgui.cluster.results.watched_night_times import as_past_night
 from hvgui.cluster.rules.measurements.timed_jobs import with_timed_jobs
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
@@ -122,10 +124,22 @@ def _read_full_reading(full: FullReading, recording: Recording | None, until_ms:
     record = with_measured_copies(with_measured_migrations(imported.record, jobs, recording.clock_history()), jobs)
     ends = (step for step in recording.steps() if isinstance(step, StepEnd) and step.time_ms <= until_ms)
     record = with_timed_jobs(record, (end.timed_job for end in ends if end.timed_job is not None))
+    record = _with_watched_nights(record, recording, until_ms)
     # Decoding all polls of a day would take too long.
     record = note_recorded_peaks(record, recording.samples(RowKind.FIVE_MINUTES, until_ms - DAY_MS, until_ms))
     measured = set(record.past_migrations.migrations).difference(imported.record.past_migrations.migrations)
     return replace(imported, record=record, recorded_migrations=len(measured))
+
+
+def _with_watched_nights(record: ClusterRecord, recording: Recording, until_ms: int) -> ClusterRecord:
+    """Return the cluster with the patch nights that hvgui has watched, beside those of the event logs."""
+    ended = [night for night in recording.nights() if night.end is not None and night.end.time_ms <= until_ms]
+    if not ended:
+        return record
+    moment = recording.clock_history().moment
+    watched = filter(None, (as_past_night(night, moment) for night in ended))
+    nights = merged_nights((*watched, *record.readings.nights))
+    return replace(record, readings=replace(record.readings, nights=nights))
 
 
 def has_migrated(job: JobOutcome) -> bool:

@@ -22,6 +22,7 @@ from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.results.watched_night import WatchedNight
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.lab.messages.local_time import LocalTime
 from hvgui.requests.core.problems import Problem
@@ -69,6 +70,8 @@ class FollowingStatus(msgspec.Struct, frozen=True):
     """Which computers have denied access, and the remedy. They aren't asked again until the user says so."""
     is_this_computer: bool = False
     """Whether hvgui runs on the host that it follows, or on the node through which it follows a cluster."""
+    night: WatchedNight | None = None
+    """The patch night in progress, or else the last one. It's the same object until it changes."""
 
 
 class RecordedSpan(msgspec.Struct, frozen=True):

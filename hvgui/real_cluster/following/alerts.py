@@ -26,7 +26,7 @@ from hvgui.lab.health.check import first_look
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.alert_outbox import AlertOutbox
 from hvgui.real_cluster.following.follower import Update
-from hvgui.real_cluster.following.notification_filter import NotificationFilter, critical_findings, nodes_up
+from hvgui.real_cluster.following.notification_filter import NotificationFilter, nodes_up, unplanned_findings
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.following.troubles import TroubleWatch, findings_message, gone_message
 from hvgui.requests.health.report import HealthReport
@@ -51,6 +51,7 @@ class Alerts:
         self._looked: Update | None = None
         self._looked_ns = 0
         self._has_changed = False
+        self._night_alarm_count = 0
         session.finds_incidents = True
         session.on_update = self._on_update
         session.on_tick = self._tick
@@ -75,6 +76,9 @@ class Alerts:
             self._news = self._first_filter(now_ns)
         news = self._news
         messages = self._watch.of_connection(status, now_ns)
+        alarms = session.live.night.alarms[self._night_alarm_count :]
+        self._night_alarm_count += len(alarms)
+        messages += (Message(alarm.subject, (alarm.text,), Rating.WARNING) for alarm in alarms)
         account = status.what_happened
         if account is not None and account is not self._account:
             self._account = account
@@ -136,7 +140,8 @@ class Alerts:
             return []
         report = look.result()
         messages = []
-        if new := news.new_findings(critical_findings(report), now_ns):
+        critical = unplanned_findings(report, self._session.following.night, last.record.nodes)
+        if new := news.new_findings(critical, now_ns):
             self._watch.note_findings(new, report, now_ns)
             messages.append(findings_message(new))
         if gone := self._watch.gone_findings(report, now_ns):

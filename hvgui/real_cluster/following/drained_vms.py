@@ -2,28 +2,39 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.values.ids import NodeId, VmId
 
-_MAX_GAP_MS = 60_000
+MAX_GAP_MS = 60_000
+
+
+class StoredDrain(NamedTuple):
+    """A drain as a patch night has recorded it."""
+
+    paused_ms: int
+    vms: frozenset[str]
 
 
 class DrainedVms:
-    """The VMs that each node had when it was paused. It only knows of pauses that it has watched from the start."""
+    """The VMs that each node had when it was paused. It knows those that it has watched from the start, or is told."""
 
     def __init__(self) -> None:
         self.by_node: dict[NodeId, frozenset[VmId]] = {}
         self.paused_since_ms: dict[str, int] = {}
         """When each of these nodes was first seen paused, by its name."""
+        self.stored: dict[str, StoredDrain] = {}
+        """The drains that outlast a gap in the polls and a restart of hvgui, by the name of their node."""
         self._last = ClusterRecord()
         self._last_ms = 0
 
     def on_reading(self, record: ClusterRecord, time_ms: int) -> None:
         """Update the paused nodes from a reading in which the cluster has answered."""
-        if time_ms - self._last_ms > _MAX_GAP_MS:
+        if time_ms - self._last_ms > MAX_GAP_MS:
             # A node may have been resumed and drained again meanwhile.
             self.by_node.clear()
             self.paused_since_ms.clear()
@@ -37,6 +48,9 @@ class DrainedVms:
                 self.paused_since_ms[node.name] = time_ms
                 own_vms = (vm for vm in (*self._last.vms, *record.vms) if vm.owner == node.id)
                 self.by_node[node.id] = frozenset(vm.id for vm in own_vms if vm.highly_available)
+            elif node.id not in self.by_node and (stored := self.stored.get(node.name)) is not None:
+                self.paused_since_ms[node.name] = stored.paused_ms
+                self.by_node[node.id] = frozenset(vm.id for vm in record.vms if vm.guid.lower() in stored.vms)
         self._last = record
         self._last_ms = time_ms
 

@@ -27,6 +27,7 @@ from hvgui.real_cluster.following.known_cluster import merged
 from hvgui.real_cluster.following.last_known_values import without_answers
 from hvgui.real_cluster.following.live_calibration import LiveCalibration
 from hvgui.real_cluster.following.measured_samples import measured_sample
+from hvgui.real_cluster.following.night.watch import NightWatch
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
 from hvgui.real_cluster.following.past_reader import PastReader
 from hvgui.real_cluster.following.present import NOT_READ, Present, RecordedSoFar
@@ -84,6 +85,7 @@ class LiveCluster(Present):
         self.follower = Follower(self.window_clock, self._ids, forecaster)
         self.follower.source_reads_new_vms = isinstance(source, VmSource)
         self.calibration = LiveCalibration(self.follower, thread.calculate)
+        self.night = NightWatch(recorded.last_night, self.follower, source, board, recorder.add_all)
         self._contact = ConnectionTimeout()
         self._events: deque[Event] = deque(maxlen=KEPT_EVENTS)
         self._ended_tasks: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
@@ -147,7 +149,7 @@ class LiveCluster(Present):
         self._recorder.add(configuration)
 
     def _apply_light_reading(self, reading: LightReading, *, is_real: bool) -> Update | None:
-        """Pass a light reading to the follower, the incidents, the recording and the status, in that order.
+        """Pass a light reading to the follower, the incidents, the recording, the status and the night, in that order.
 
         `is_real` is false for the one that `check_contact` makes up. Only what follows from that is recorded.
         """
@@ -173,6 +175,7 @@ class LiveCluster(Present):
             self._board.change(is_connected=True, read_ns=self.window_clock.in_ns(reading.time_ms), trouble="")
         else:
             self._board.change(is_connected=False)
+        self.night.on_update(update)
         if update.needs_full_reading:
             self.source.read_fully()
         return update

@@ -102,6 +102,9 @@ class Narrator:
         if isinstance(happening, SeenChange):
             code, level, text = CHANGE_EVENTS[happening.change]
             whole = "the cluster"
+            if happening.is_drained:
+                level = _INFO
+                text = "{node} went down after its drain."
             if self.is_standalone:
                 whole = "the host"
                 text = _TEXTS_OF_HOST.get(happening.change, text)

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.incident import IncidentAccount, IncidentPart
 from hvgui.cluster.results.severity import HealthSeverity
+from hvgui.cluster.results.watched_night import WatchedNight
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.health.report import HealthFinding, HealthReport
@@ -17,6 +18,8 @@ _UNDECIDED_NS = 2 * MINUTE_NS
 """A node that crashes is only silent at first. It can take this long until the outage is recognized."""
 _FORGOTTEN_NS = 60 * MINUTE_NS
 """A finding that comes and goes with the load is only new again after it has been gone for so long."""
+_KINDS_OF_A_TURN = ("node", "node-needed", "pool-at-risk")
+"""The findings that only say that a node is out, or that the pool lacks its copies."""
 
 
 class NotificationFilter:
@@ -129,3 +132,19 @@ def nodes_up(nodes: Iterable[Node]) -> set[NodeId]:
 def critical_findings(report: HealthReport) -> list[HealthFinding]:
     """Return the findings that can get a notification."""
     return [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
+
+
+def unplanned_findings(report: HealthReport, night: WatchedNight | None, nodes: Iterable[Node]) -> list[HealthFinding]:
+    """Return the critical findings without those that a patch night causes. It has its own alarm for a late node."""
+    turns = night.turns if night is not None and night.end is None else ()
+    names = {turn.node for turn in turns if turn.is_in_progress}
+    in_turn = {node.id for node in nodes if node.name in names}
+
+    if not in_turn:
+        return critical_findings(report)
+
+    def is_planned(finding: HealthFinding) -> bool:
+        named = {subject.id for subject in finding.objects if subject.kind == "node"}
+        return finding.kind in _KINDS_OF_A_TURN and named <= in_turn
+
+    return [finding for finding in critical_findings(report) if not is_planned(finding)]

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import ReportedFault
+from hvgui.cluster.results.watched_night import WatchedNight
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.recording import Recording
@@ -36,12 +37,14 @@ class RecordedSoFar(NamedTuple):
     path: Path | None = None
     first_ms: int = 0
     last_ms: int = 0
+    last_night: WatchedNight | None = None
 
     @classmethod
     def of(cls, recording: Recording, path: Path) -> RecordedSoFar:
         """Read what was recorded from an open recording. Raises RecordingError."""
         logs = FollowedLogs(recording.recent_log_excerpts())
-        return cls(recording.clock_history(), logs, path, recording.first_ms, recording.last_ms)
+        last_night = next(reversed(recording.nights()), None)
+        return cls(recording.clock_history(), logs, path, recording.first_ms, recording.last_ms, last_night)
 
 
 class Present(ABC):
@@ -64,6 +67,7 @@ class Present(ABC):
         if recorded.path is not None:
             past.recorded = RecordedPast(recorded.path, clock, self._ids)
             board.change(recording=recorded.path, recorded_from_ns=clock.in_ns(recorded.first_ms))
+            board.change(night=recorded.last_night)
 
     def watch_incidents(self) -> None:
         """Begin to collect the evidence of incidents."""

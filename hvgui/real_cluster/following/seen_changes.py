@@ -67,7 +67,8 @@ class ChangeWatch:
             if not before.cluster_answers:
                 last = replace(last, silence=None)  # The event of the connection stands for those that answer again.
             for change in _node_changes(last, node, is_connected=after.cluster_answers):
-                yield SeenChange(after.time_ms, change, node=node.name)
+                is_drained = change is Change.NODE_DOWN and _is_drained(last, before)
+                yield SeenChange(after.time_ms, change, node=node.name, is_drained=is_drained)
 
     def _vm_changes(
         self, before: LightReading, after: LightReading, busy: AbstractSet[str]
@@ -124,6 +125,11 @@ def _volume_changes(before: LightReading, after: LightReading) -> Iterator[SeenC
             yield SeenChange(after.time_ms, _VOLUME_CHANGES[volume.state], volume=volume.name)
         if volume.owner and last.owner not in ("", volume.owner):
             yield SeenChange(after.time_ms, Change.VOLUME_MOVED, node=volume.owner, volume=volume.name)
+
+
+def _is_drained(node: NodeReading, reading: LightReading) -> bool:
+    states = (vm.state for vm in reading.vms if vm.node == node.name)
+    return node.state is NodeState.PAUSED and not any(state is None or state.holds_memory for state in states)
 
 
 def _node_changes(before: NodeReading, after: NodeReading, *, is_connected: bool) -> Iterator[Change]:

@@ -48,6 +48,7 @@ from hvgui.real_cluster.following.before_outage import reading_before_outage
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.live_cluster import LiveCluster
 from hvgui.real_cluster.following.moment_lab import MomentSimulation, record_for_lab
+from hvgui.real_cluster.following.night.watch import NightWatch
 from hvgui.real_cluster.following.past_reader import PastReader
 from hvgui.real_cluster.following.present import NOT_READ, OpenedRecording, Present
 from hvgui.real_cluster.following.session_recorder import RecordingPlace, SessionRecorder
@@ -291,6 +292,21 @@ class FollowedSession(ClusterSession):
         self.thread.close(timeout_seconds)
         self.past.close()
         self._end_questions()
+
+    def change_night(self, change: Callable[[NightWatch], None]) -> Future[None]:
+        """Tell the watch of patch nights what the user has decided. The future may hold a LabError."""
+        answer: Future[None] = Future()
+
+        def run() -> None:
+            try:
+                change(self.live.night)
+            except LabError as error:
+                fail_future(answer, error)
+            else:
+                resolve_future(answer, None)
+
+        self.thread.post(run)
+        return self._track(answer)
 
     # Questions
 

@@ -16,6 +16,7 @@ from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_m
 from hvgui.lab.messages.errors import fail_future, resolve_future
 from hvgui.real_cluster.practice.definition import PRACTICE_NAME, PRACTICE_SEED, practice_record
 from hvgui.real_cluster.practice.imperfect import IMPERFECT_NAME, imperfect_record
+from hvgui.real_cluster.practice.played_restarts import PlayedRestarts
 from hvgui.real_cluster.practice.scripted_activity import ImperfectProgram, PracticeProgram
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.core.request import Request
@@ -34,15 +35,17 @@ class PracticeSource:
     """A `ReadingSource` that simulates the practice cluster on a thread of its own."""
 
     def __init__(self, clock_ms: Callable[[], int] | None = None, *, is_imperfect: bool = False) -> None:
+        self.are_colleagues_quiet = False
         self._is_imperfect = is_imperfect
         # The simulation catches up with a smaller jump, so its durations stay true.
         self._clock_ms = clock_ms or SteadyClock(tolerance_ms=round(1000 * _CAUGHT_UP_SECONDS))
         name = IMPERFECT_NAME if is_imperfect else PRACTICE_NAME
         self._origin = ReadingOrigin(name, True, computer_offset_minutes(self._clock_ms()))
-        self._running: tuple[SimulatedCluster, PracticeProgram] | None = None
+        self._running: tuple[SimulatedCluster, PracticeProgram, PlayedRestarts] | None = None
         self._read_fully_ms = 0
         self._wants_full = True
         self._requests: queue.SimpleQueue[tuple[Callable[[Cluster], Request], Future[Outcome]]] = queue.SimpleQueue()
+        self._wanted_restarts: queue.SimpleQueue[tuple[str, float]] = queue.SimpleQueue()
         self._closed = threading.Event()
         self._thread: threading.Thread | None = None
 
@@ -72,6 +75,10 @@ class PracticeSource:
             outcome.cancel()
         return outcome
 
+    def play_restart(self, node: str, off_seconds: float = 0.0) -> None:
+        """Install updates on a node and restart it, from the next reading on. `off_seconds`: how long it stays off."""
+        self._wanted_restarts.put((node, off_seconds))
+
     def close(self) -> None:
         """Stop the thread, and cancel the requests that are waiting."""
         self._closed.set()
@@ -85,7 +92,8 @@ class PracticeSource:
         now_ms = self._clock_ms()
         if self._running is None:
             self._running = self._begin(now_ms)
-        simulated, program = self._running
+        simulated, program, restarts = self._running
+        program.is_quiet = self.are_colleagues_quiet
         if (jump := jump_of(self._clock_ms)) is not None:
             simulated.clock_ahead_ms += jump.jump_ms
             deliver(jump)
@@ -95,6 +103,9 @@ class PracticeSource:
         if not 0.0 <= behind_seconds <= _CAUGHT_UP_SECONDS:
             simulated.set_clock(now_ms)
         self._apply_requests(simulated)
+        while not self._wanted_restarts.empty():
+            restarts.begin(*self._wanted_restarts.get())
+        restarts.go_on()
         is_full_reading_due = self._wants_full or abs(now_ms - self._read_fully_ms) >= FULL_READING_MS
         if is_full_reading_due and simulated.cluster_answers:
             self._wants_full = False
@@ -105,13 +116,13 @@ class PracticeSource:
         is_moving = any(task.kind.is_migration for task in simulated.world.cluster.tasks.values())
         return MOVING_READING_SECONDS if is_moving else READING_SECONDS
 
-    def _begin(self, now_ms: int) -> tuple[SimulatedCluster, PracticeProgram]:
+    def _begin(self, now_ms: int) -> tuple[SimulatedCluster, PracticeProgram, PlayedRestarts]:
         offset_minutes = self._origin.utc_offset_minutes
         second_of_day = (now_ms // 1000 + 60 * offset_minutes) % 86_400
         record = imperfect_record(second_of_day) if self._is_imperfect else practice_record(second_of_day)
         simulated = SimulatedCluster(record, PRACTICE_SEED, now_ms, offset_minutes)
         program = ImperfectProgram if self._is_imperfect else PracticeProgram
-        return simulated, program(simulated, PRACTICE_SEED)
+        return simulated, program(simulated, PRACTICE_SEED), PlayedRestarts(simulated)
 
     def _apply_requests(self, simulated: SimulatedCluster) -> None:
         while not self._requests.empty():

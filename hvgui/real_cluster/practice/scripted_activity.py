@@ -57,6 +57,8 @@ class PracticeProgram:
     _silence_seconds = 60.0
 
     def __init__(self, simulated: SimulatedCluster, seed: int) -> None:
+        self.is_quiet = False
+        """Whether no further episode begins, as in a patch night. The present one is finished."""
         self._simulated = simulated
         self._cluster = simulated.world.cluster
         self._random = Random(seed)
@@ -85,11 +87,15 @@ class PracticeProgram:
         )
         for number in count():
             for episode in episodes:
-                yield from episode()
-                yield _PAUSE_SECONDS
+                yield from self._play(episode)
             if number % ROUNDS_PER_CRASH == 0:
-                yield from self._crash()
-                yield _PAUSE_SECONDS
+                yield from self._play(self._crash)
+
+    def _play(self, episode: Callable[[], Episode]) -> Episode:
+        while self.is_quiet:
+            yield _PAUSE_SECONDS
+        yield from episode()
+        yield _PAUSE_SECONDS
 
     # Episodes
 
@@ -200,7 +206,9 @@ class PracticeProgram:
             yield from self._retry_until_accepted(vm.id, SetLoad(vm.id, vm.load))
 
     def _move_home(self, vms: Iterable[VirtualMachine]) -> Episode:
-        """Move VMs to the owners that these records have."""
+        """Move VMs to the owners that these records have. Quiet colleagues leave them where they are."""
+        if self.is_quiet:
+            return
         for vm in vms:
             self._try(LiveMigrate(vm.id, vm.owner, queue=True))
         yield from self._until(lambda: not self._cluster.tasks)
@@ -245,8 +253,7 @@ class ImperfectProgram(PracticeProgram):
         yield _FIRST_PAUSE_SECONDS
         while True:
             for episode in (self._back_up, self._silence, self._migrate):
-                yield from episode()
-                yield _PAUSE_SECONDS
+                yield from self._play(episode)
 
 
 def _exported(model: VirtualMachine, guid: str) -> VirtualMachine:

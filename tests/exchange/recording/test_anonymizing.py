@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cli import main
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
+from hvgui.cluster.results.watched_night import Decision
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.errors import RecordingError
@@ -57,6 +58,7 @@ def source(tmp_path_factory):
         goal = StepGoal(RealStepKind.ADD_DISK, cluster.nodes[0].name, cluster.vms[0].id, paths=("C:\\secret.vhdx",))
         recorder.add(SentStep(START_MS, "1", "Add a secret disk", "SECRET\\admin", goal, "New-VHD C:\\secret.vhdx"))
         recorder.add(StepEnd(START_MS, "1", StepCause.ERROR, "No secret path", "Secret output"))
+        recorder.add(Decision(START_MS, "SECRET\\admin", "Drain SECRET-GONE"))
         recorder.add(FullReading(cluster.time_ms, b"Secret, and no inventory"))
         recorder.add(replace(cluster.full(), time_ms=cluster.time_ms + 1))
     return path
@@ -88,7 +90,7 @@ def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):
     with_secrets = [table for table, content in decoded(source).items() if secret.search(content)]
     assert set(RowKind) - set(with_secrets) == {RowKind.GAP, RowKind.WITH_PAST, RowKind.CLOCK}
     filled = {table for table, content in decoded(target).items() if content}
-    assert filled == {*with_secrets, RowKind.CLOCK} - {RowKind.STEP}
+    assert filled == {*with_secrets, RowKind.CLOCK} - {RowKind.STEP, RowKind.NIGHT}
     assert not secret.search(b"".join(decoded(target).values()))
     assert not secret.search(target.read_bytes())
 

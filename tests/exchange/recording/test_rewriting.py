@@ -11,6 +11,7 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.results.watched_night import NightPlan
 from hvgui.exchange.recording.clock_history import ClockSetting, offset_changes
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.recorder import RecordingWriter
@@ -140,6 +141,26 @@ def test_recording_of_version_2_is_continued_after_a_backup_with_the_facts_of_it
     assert contents() == (origin, times_ms, steps, "")
     assert path.with_name(f"{path.name}.before-v{VERSION}").read_bytes() == before
     assert int.from_bytes(path.read_bytes()[60:64]) == VERSION
+
+
+def test_recording_of_version_8_opens_whole_and_gets_a_table_for_nights(tmp_path):
+    path = tmp_path / "cluster.hvrec"
+    reading = MadeUpReadings().light()
+    with RecordingWriter.open(path, PRACTICE) as recorder:
+        recorder.add(reading)
+    with contextlib.closing(sqlite3.connect(path)) as connection, connection:
+        connection.execute("DROP TABLE NIGHT")
+        connection.execute("PRAGMA user_version = 8")
+    before = path.read_bytes()
+    with Recording.open(path) as recording:
+        assert (recording.nights(), recording.last_ms, recording.notice) == ([], reading.time_ms, "")
+    plan = NightPlan(time_ms=reading.time_ms, user="ann", title="Patch", window_end_ms=reading.time_ms + 1, turns=())
+    with RecordingWriter.open(path, PRACTICE) as recorder:
+        recorder.add(plan)
+    with Recording.open(path) as recording:
+        assert [night.plan for night in recording.nights()] == [plan]
+        assert recording.reading_at(reading.time_ms).vms == reading.vms
+    assert path.with_name(f"{path.name}.before-v{VERSION}").read_bytes() == before
 
 
 def test_recording_of_version_7_is_continued_with_its_steps_as_they_were(tmp_path):
