@@ -61,6 +61,7 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
             JSON keys:
               cluster, answer, rating (good, unknown, warning, bad), has_news, read, since, why_unread, undelivered
               new, gone, remaining (findings), incidents, volumes: lists of text, detail, rating, is_new, key, days_left
+              patch_night: the same keys; null unless one has ended since the last report, or isn't over
               node_failure: the same keys; null for a standalone host, or if the cluster couldn't be read
 
             """

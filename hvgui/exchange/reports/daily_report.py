@@ -58,6 +58,7 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
     new: tuple[ReportLine, ...] = ()
     gone: tuple[ReportLine, ...] = ()
     incidents: tuple[ReportLine, ...] = ()
+    patch_night: ReportLine | None = None
     node_failure: ReportLine | None = None
     volumes: tuple[ReportLine, ...] = ()
     """The one that runs out first comes first."""
@@ -70,6 +71,7 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
         sections = (
             Section("New", _first(self.new, "See hvgui health.")),
             Section("Gone", _first(self.gone, "")),
+            Section("Patch night", [self.patch_night] if self.patch_night else []),
             Section("Who was down", _first(self.incidents, "See hvgui incidents.")),
             Section("If a node fails", [self.node_failure] if self.node_failure else []),
             Section("Volumes", _first(self.volumes, "", max(trouble_count, _MAX_CALM_VOLUMES))),
@@ -108,6 +110,7 @@ def for_programs(report: DailyReport) -> dict[str, object]:
         "read": report.read,
         "since": report.since,
         "why_unread": report.why_unread or None,
+        "patch_night": report.patch_night and _line_for_programs(report.patch_night),
         "node_failure": report.node_failure and _line_for_programs(report.node_failure),
         **{name: [_line_for_programs(line) for line in getattr(report, name)] for name in lists},
     }

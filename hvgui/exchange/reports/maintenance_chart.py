@@ -51,7 +51,7 @@ CHART_COLORS = {
 _GAP = 8.0
 _INSET = 4.0
 """The margin at both sides, for the frame around a selected row."""
-_TICK_MINUTES = (1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880)
+TICK_MINUTES = (1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880)
 _MIN_STEP_WIDTH = 3.0
 _MIN_TURN_WIDTH = 30.0
 """If a node's steps usually get less than this on the time axis, they are repeated at a larger scale."""
@@ -295,7 +295,7 @@ class _ChartBuilder(ChartDrawing):
         format_tick = self._forecast.calendar.weekday_and_time if has_days else format_time_of_day
         needed = self._measure("Wed 00:00" if has_days else "00:00", False) + 3 * _GAP
         least_ns = needed * (scale.end_ns - scale.start_ns) / max(1.0, scale.right - scale.left)
-        fitting = (minutes * MINUTE_NS for minutes in _TICK_MINUTES if minutes * MINUTE_NS >= least_ns)
+        fitting = (minutes * MINUTE_NS for minutes in TICK_MINUTES if minutes * MINUTE_NS >= least_ns)
         step_ns = next(fitting, (int(least_ns // DAY_NS) + 1) * DAY_NS)
         moments = range(-(-scale.start_ns // step_ns) * step_ns, scale.end_ns + 1, step_ns)
         later = [

@@ -18,6 +18,7 @@ from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
 from hvgui.lab.daily.night import in_ms
+from hvgui.lab.daily.patch_night import LastPatchNight, last_patch_night
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import Progress, check_health
 from hvgui.lab.incidents.imported_logs import logged_account
@@ -37,6 +38,7 @@ class Morning(NamedTuple):
     history: DatedIncidents
     logged_kinds: frozenset[str]
     """The kinds of the findings that come from the incidents of the last week."""
+    patch_night: LastPatchNight | None = None
 
 
 class UnreadMorning(NamedTuple):
@@ -56,11 +58,13 @@ def morning_of(named: str, on_progress: Progress, risks: LabRisks | None = None)
     cluster = world.cluster
     if not has_read_a_node(cluster):
         return UnreadMorning(cluster.name, NO_NODE_ANSWERED)
+    patch_night = None
     if kind_of(Path(named)) is FileKind.RECORDING:
+        patch_night = last_patch_night(Path(named))
         history = recorded_incidents(Path(named))
     else:
         history = incidents_of_lab(cluster, logged_account(cluster) or WhatHappened(began_ns=0, ended_ns=0))
-    return Morning(cluster, check_health(world, on_progress), history, _logged_kinds(cluster, history))
+    return Morning(cluster, check_health(world, on_progress), history, _logged_kinds(cluster, history), patch_night)
 
 
 def has_read_a_node(cluster: Cluster) -> bool:

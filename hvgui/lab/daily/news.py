@@ -69,6 +69,8 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
         remarks.append(health.verdict)  # It says what wasn't checked.
     answer = f"{subject}: {_findings_clause(new, gone, remaining, is_first=is_first)}"
     incidents = night.lines if read else ()
+    patch_night = morning.patch_night and morning.patch_night.line_since(in_ms(history, night.since_ns))
+    of_night = (*incidents, patch_night) if patch_night else incidents
     gone_lines = tuple(
         ReportLine(f"{old.title}.", Rating.GOOD, "No longer found", is_new=not old.is_logged, key=key)
         for key, old in gone.items()
@@ -76,14 +78,15 @@ def telling_of(morning: Morning | UnreadMorning, told: Told, now_ms: int) -> Tel
     report = DailyReport(
         cluster=health.cluster,
         answer=f"{answer}, and {night.clause}" if read else answer,
-        rating=worst_rating(health.rating, *(line.rating for line in incidents)),
-        has_news=is_first or told.was_unread or bool(new) or any(line.is_new for line in (*gone_lines, *incidents)),
+        rating=worst_rating(health.rating, *(line.rating for line in of_night)),
+        has_news=is_first or told.was_unread or bool(new) or any(line.is_new for line in (*gone_lines, *of_night)),
         remarks=(" ".join(remarks),),
         read=read,
         since=history.iso(night.since_ns) if read else None,
         new=tuple(_finding_line(finding, is_new=True) for finding in new),
         gone=gone_lines,
         incidents=incidents,
+        patch_night=patch_night,
         node_failure=_node_failure_line(health),
         volumes=volume_lines(morning.cluster),
         remaining=tuple(_finding_line(finding, is_new=False) for finding in remaining),
