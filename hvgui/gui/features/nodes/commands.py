@@ -275,6 +275,13 @@ def _no_maintenance(context: CommandContext) -> str:
     return tr("No maintenance has been started yet.")
 
 
+def _no_night(context: CommandContext) -> str:
+    status = None if context.bridge is None else context.bridge.session.following
+    if status is None or status.night is None:
+        return tr("No patch night has been begun yet. Begin one in Plan maintenance.")
+    return ""
+
+
 MAINTENANCE_COMMANDS = (
     Command(
         "cluster.maintenance",
@@ -296,7 +303,16 @@ MAINTENANCE_COMMANDS = (
         reason=_no_maintenance,
         changes=False,
         explanation="Shows the steps and VMs of each node in the present or last maintenance.",
-        followed=False,
+        followed=Command(
+            "cluster.maintenance-result",
+            "Patch night",
+            CLUSTER_MENU,
+            icon="list-check",
+            run=opens("features.nodes.patch_night.dialog:night_dialog", place=OpenMode.BESIDE),
+            reason=_no_night,
+            explanation="Shows where the patch night stands, or the record of the last one.",
+            needs_cluster=True,
+        ),
         needs_cluster=True,
     ),
     Command(

@@ -6,11 +6,14 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.records.gaps import LastKnown
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.watched_night import WatchedNight
+from hvgui.cluster.results.watched_night_text import standing_sentence
 from hvgui.cluster.rules.knowledge.last_known import is_cluster_silent, last_known_fact
 from hvgui.cluster.values.calendar import DAY_NS, format_date, span_text
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.gui.model.terms import clock_text, is_simulated
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
@@ -47,10 +50,12 @@ def following_text(bridge: Bridge, status: FollowingStatus, *, is_brief: bool = 
         last = bridge.cluster.calendar.date_and_time(status.local_time.at(status.read_ns or 0))
         sentences.append(tr("From {first} to {last}.", first=first, last=last))
         return FollowingText(kind_text(status), " ".join(sentences), "")
+    if (night := running_night(status)) is not None:
+        sentences.append(standing_sentence(night))
     if status.progress_text:
         sentences.append(f"{status.progress_text}.")
     sentences.append(tr("Last poll {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
-    if status.recorded_from_ns is not None and not status.why_not_recording and not is_brief:
+    if status.recorded_from_ns is not None and not status.why_not_recording and not is_brief and night is None:
         days = (bridge.present_ns - status.recorded_from_ns) / DAY_NS
         if days < 2:
             sentences.append(
@@ -59,6 +64,22 @@ def following_text(bridge: Bridge, status: FollowingStatus, *, is_brief: bool = 
         else:
             sentences.append(tr("The last {span} are recorded.", span=span_text(days)))
     return FollowingText(kind_text(status), " ".join(sentences), trouble_text(status))
+
+
+def running_night(status: FollowingStatus | None) -> WatchedNight | None:
+    """Return the patch night that is being watched, if there is one."""
+    if status is None or status.is_replay or status.night is None or status.night.end is not None:
+        return None
+    return status.night
+
+
+def paused_nodes_text(night: WatchedNight) -> str:
+    """Return which nodes a night would leave out of service, or an empty string."""
+    nodes = [turn.node for turn in night.turns if turn.is_out]
+    if not nodes:
+        return ""
+    templates = ("{nodes} stays paused until you resume it.", "{nodes} stay paused until you resume them.")
+    return counted(len(nodes), *templates, nodes=list_names(nodes))
 
 
 def trouble_text(status: FollowingStatus) -> str:

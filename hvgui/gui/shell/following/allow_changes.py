@@ -11,6 +11,8 @@ from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.results.watched_night_text import standing_sentence
+from hvgui.gui.model.labels.following import paused_nodes_text, running_night
 from hvgui.gui.model.labels.real_steps import describe_unsent_steps
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel
@@ -106,24 +108,34 @@ def allow_or_forbid(context: CommandContext) -> None:
 def ask_before_leaving(
     window: QWidget, bridge: Bridge, steps: Sequence[ExecutedStep], leave: Callable[[], object]
 ) -> None:
-    """Name the steps that haven't ended, and call `leave` if the user still wants to."""
+    """Name a patch night in progress and the steps that haven't ended, and call `leave` if the user still wants to."""
+    night = running_night(bridge.following)
     if bridge.following is not None and bridge.following.is_practice:
         note = tr("The simulation ends when you leave. On a real cluster, the steps would go on.")
+    elif night is not None:
+        note = tr(
+            "Leaving cancels nothing, and nobody is notified meanwhile. hvgui finds where the night stands when you "
+            "connect again."
+        )
     else:
         note = tr(
             "Leaving cancels nothing. What was sent goes on as long as you stay signed in to this computer, and "
             "hvgui finds out how it has ended when you connect again."
         )
     sentence = tr("Leave {cluster}?", cluster=bridge.name)
-    title = tr("Steps in progress")
+    title = tr("Steps in progress" if night is None else "Patch night in progress")
     question = QuestionDialog(
         window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note, on_accept=leave
     )
     templates = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
+    headline = counted(len(steps), *templates, cluster=bridge.name)
     remarks = tuple(Remark.note(step.sent.title) for step in steps)
+    if night is not None:
+        headline = f"{standing_sentence(night)} {paused_nodes_text(night)}".rstrip()
+        remarks = tuple(Remark.note(tr("This step hasn't ended: {title}.", title=step.sent.title)) for step in steps)
     if unsent := describe_unsent_steps(steps, bridge.cluster):
         remarks += (Remark(Rating.WARNING, unsent, "not-sent", THE_CLUSTER),)
-    question.answer.show_brief(Brief(counted(len(steps), *templates, cluster=bridge.name), Rating.WARNING, remarks))
+    question.answer.show_brief(Brief(headline, Rating.WARNING, remarks))
     question.buttons.cancel.setText(tr("Stay"))
     question.prefer_cancel()
     question.open()

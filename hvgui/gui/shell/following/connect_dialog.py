@@ -70,9 +70,7 @@ class ConnectPage(AnswerPage):
         self.practice.setToolTip(tr("It's simulated, and needs neither Windows nor PowerShell."))
         try_imperfect = partial(self._practice, is_imperfect=True)
         self.imperfect = link_button(tr("Try a large, imperfect one"), "imperfect practice", try_imperfect)
-        self.imperfect.setToolTip(
-            tr("400 simulated VMs, with a failing drive, lost disks and a move of hours.")
-        )
+        self.imperfect.setToolTip(tr("400 simulated VMs, with a failing drive, lost disks and a move of hours."))
         self.check_practice = link_button(tr("Check the practice cluster"), "check practice", self._open_practice_check)
         self.check_practice.setToolTip(tr("Shows what a check of the connection looks like."))
         self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)

@@ -10,7 +10,7 @@ from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QApplication, QPushButton, QWidget
 
 from hvgui.exchange.recording.source import SignInSource
-from hvgui.gui.model.labels.following import kind_text
+from hvgui.gui.model.labels.following import kind_text, running_night
 from hvgui.gui.shell import elevation
 from hvgui.gui.shell.following.failure_rows import FailureRows
 from hvgui.gui.shell.following.notifications import Notifier
@@ -62,6 +62,7 @@ class FollowingControls(QObject):
             self.band.row.addWidget(preview, 0, Qt.AlignmentFlag.AlignVCenter)
         if status.is_this_computer and elevation.can_elevate():
             self._add_restart_button()
+        self.night_button = self._band_button("cluster.maintenance-result")
         self.steps_button, self.allow_button = map(self._band_button, ("file.steps", "file.allow-changes"))
         self.sequences = SequenceRows(self._bridge, self.band)
         self.band.column.addWidget(self.sequences)
@@ -77,6 +78,8 @@ class FollowingControls(QObject):
         if not status.is_replay:
             Notifier(panes.cluster_view, window, self)
         self._bridge.frame_arrived.connect(self._dim_if_cut_off)
+        self._bridge.frame_arrived.connect(self._show_night_button)
+        self._show_night_button()
         self._bridge.rehearsal_wanted.connect(self._rehearse)
         self._bridge.step_wanted.connect(self._confirm)
         self._bridge.steps_changed.connect(self._show_steps)
@@ -99,7 +102,8 @@ class FollowingControls(QObject):
 
     def _band_button(self, command_id: str) -> QPushButton:
         action = self._window.registry.actions[command_id]
-        button = push_button(tr(action.command.title), command_id, partial(self._window.registry.give, action.command))
+        command = action.command.as_offered(self._window.context)
+        button = push_button(tr(command.title), command_id, partial(self._window.registry.give, command))
         keep_space(button)
         self.band.row.addWidget(button)
         return button
@@ -110,6 +114,9 @@ class FollowingControls(QObject):
         )
         self.allow_button.setVisible(self._bridge.gate is not None)
         self.steps_button.setVisible(bool(self._bridge.steps))
+
+    def _show_night_button(self) -> None:
+        self.night_button.setVisible(running_night(self._session.following) is not None)
 
     def _show_steps(self) -> None:
         self._show_buttons()

@@ -13,11 +13,17 @@ from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.exchange.delivery.message import Message
-from hvgui.gui.model.labels.following import kind_text
+from hvgui.gui.model.labels.following import kind_text, running_night
 from hvgui.gui.model.terms import clock_seconds, time_of_day
 from hvgui.gui.style.icons import program_icon
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.following.notification_filter import NotificationFilter, critical_findings, nodes_up
+from hvgui.real_cluster.following.notification_filter import (
+    NotificationFilter,
+    critical_findings,
+    nodes_up,
+    unplanned_findings,
+)
+from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.following.troubles import OpenTroubles, TroubleWatch, gone_message
 from hvgui.requests.health.report import HealthReport
 
@@ -57,6 +63,7 @@ class Notifier(QObject):
         """The last look at Health, until it's clear whether an outage explains its findings."""
         self._nodes_up_at_look: set[NodeId] = set()
         self._news.note_nodes_up(self._nodes_up(), self._bridge.present_ns)
+        self._night_alarm_count = 0
         self._tray: QSystemTrayIcon | None = None
         if QSystemTrayIcon.isSystemTrayAvailable() and QSystemTrayIcon.supportsMessages():
             self._tray = QSystemTrayIcon(program_icon(), self)
@@ -65,6 +72,7 @@ class Notifier(QObject):
             self._tray.activated.connect(self._show_window)
             self._tray.show()
         self._bridge.frame_arrived.connect(self._look_for_outages)
+        self._bridge.frame_arrived.connect(self._report_night)
         cluster_view.health.looked.connect(self._look_for_findings)
 
     @property
@@ -97,6 +105,12 @@ class Notifier(QObject):
             if up - self._nodes_up_at_look:
                 self._waiting_look = None  # A node is back, so only the next look tells what is left of them.
             self._report_findings()
+
+    def _report_night(self) -> None:
+        session = self._bridge.session
+        if isinstance(session, FollowedSession) and (alarms := session.live.night.alarms[self._night_alarm_count :]):
+            self._night_alarm_count += len(alarms)
+            self._report(_first_and_more([alarm.text for alarm in alarms]))
 
     def _nodes_up(self) -> set[NodeId]:
         return nodes_up(self._bridge.cluster.nodes.values())
@@ -146,7 +160,9 @@ class Notifier(QObject):
         if report is None or self._news.awaits_outage(now_ns):
             return
         self._waiting_look = None
-        critical = critical_findings(report)
+        critical = unplanned_findings(
+            report, running_night(self._bridge.following), self._bridge.cluster.nodes.values()
+        )
         if new := self._news.new_findings(critical, self._bridge.time_ns):
             self._troubles.note_findings(new, report, now_ns)
             self._report(_first_and_more([f"{finding.title}." for finding in new]))

@@ -56,6 +56,7 @@ TOPIC_OF_CODE = {
     "features.nodes.add_node_form": f"{_NODES}#Add and remove nodes",
     "features.nodes.night_comparison": f"{_MAINTENANCE}#Compare with the last patch night",
     "features.nodes.maintenance": _MAINTENANCE,
+    "features.nodes.patch_night": f"{_MAINTENANCE}#Watch the night as it happens",
     "features.overview": "overview",
     "features.storage": _STORAGE,
     "features.storage.disk_inspection": "disk-files",

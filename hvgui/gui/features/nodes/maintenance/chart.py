@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from PySide6.QtCore import QRectF, QSize, Qt, Signal
 from PySide6.QtGui import QFontMetricsF, QPainter, QRegion
@@ -13,7 +13,7 @@ from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, NodeNigh
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import in_seconds
-from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath, ChartSpot
+from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath, ChartSpot, Measure
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, NightChart, night_chart_in_steps
 from hvgui.gui.graphs.graph import GraphTable
@@ -22,6 +22,8 @@ from hvgui.gui.graphs.painted.report_chart import ReportChart, SpotIndex
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 
+ChartLayout = Callable[[float, Measure, float], NightChart]
+"""Lays a chart out for a width, a font and the height of a line."""
 _MIN_WIDTH = 420
 _WIDTH = 760
 _EMPTY_HEIGHT = 300
@@ -45,6 +47,7 @@ class MaintenanceChart(ReportChart):
         self._forecast: MaintenanceForecast | None = None
         self._actual: tuple[NodeNight, ...] = ()
         self._comparison: NightComparison | None = None
+        self._watched: ChartLayout | None = None
         self._now_ns: int | None = None
         self._is_stale = False
 
@@ -63,6 +66,11 @@ class MaintenanceChart(ReportChart):
     def show_comparison(self, comparison: NightComparison) -> None:
         """Show a past night beside its forecast instead."""
         self._comparison = comparison
+        self.lay_out()
+
+    def show_watched(self, layout: ChartLayout) -> None:
+        """Show a night as it happens instead."""
+        self._watched = layout
         self.lay_out()
 
     def set_stale(self, is_stale: bool) -> None:
@@ -133,7 +141,9 @@ class MaintenanceChart(ReportChart):
         measure = measure_in(self.font())
         width = max(_MIN_WIDTH, self.width())
         line = round(QFontMetricsF(self.font()).height())
-        if self._comparison is not None:
+        if self._watched is not None:
+            chart = self._watched(width, measure, line)
+        elif self._comparison is not None:
             chart = last_night_chart(self._comparison, width, measure, line)
         elif self._forecast is not None:
             for chart in night_chart_in_steps(self._forecast, width, measure, line, self._actual):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from functools import partial
 
 from msgspec.structs import replace
@@ -23,7 +24,7 @@ from hvgui.cluster.rules.measurements.patch_times import MIN_RESTART_SECONDS
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.exchange.runbook.transcript import RealNight
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps, import_named
 from hvgui.gui.features.nodes.maintenance.answer import plan_answer
 from hvgui.gui.features.nodes.maintenance.canceling import ask_cancel
 from hvgui.gui.features.nodes.maintenance.files import PlanFiles
@@ -35,11 +36,13 @@ from hvgui.gui.features.nodes.maintenance.sheet import NightSheet
 from hvgui.gui.features.nodes.maintenance.transcript import TranscriptView, is_from_cluster, transcript_answer
 from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.dialogs.button_row import show_button_state
+from hvgui.gui.jobs.dialogs.button_states import ButtonStates
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.following import running_night
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.style.screen_fit import is_beside_column, shrink_to_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
@@ -63,6 +66,8 @@ def maintenance_dialog(nodes: tuple[NodeId, ...], context: CommandContext) -> St
     """Build the dialog for a new plan. One that is open, or a maintenance that is running, comes first."""
     if context.bridge is None:
         return None
+    if running_night(context.bridge.following) is not None:
+        return import_named("features.nodes.patch_night.dialog:night_dialog")(context)
     if context.cluster.maintenance.present is not None and not context.is_following:
         return (yield from result_dialog(context))
     for dialog in _open_dialogs(context):
@@ -256,6 +261,35 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
             self.progress.draw()
 
     # Buttons
+
+    def button_states(self) -> ButtonStates:
+        """On a followed cluster, the real step is to begin the night."""
+        states = super().button_states()
+        if self.bridge.gate is None:
+            return states
+        from hvgui.gui.features.nodes.patch_night.begin import why_no_night  # noqa: PLC0415  a lab doesn't need it
+
+        why_not = why_no_night(self.bridge, self.planner.choices)
+        begin = ButtonState(tr("Be&gin the night..."), why_not, tr("Plans again from now. Nothing is sent."))
+        return dataclasses.replace(states, real_step=begin, hint=why_not, is_harmful=False)
+
+    def ask_for_real_step(self) -> None:
+        """Ask whether to begin the night. That plans again, which ends the planning here."""
+        choices = self.planner.choices
+        if choices is not None:
+            begin_night = import_named("features.nodes.patch_night.begin:BeginNight")
+            question = begin_night(self, self.bridge, self.bridge.session, choices)
+            question.accepted.connect(self._show_night)
+            question.rejected.connect(self._plan_again)
+            question.open()
+
+    def _plan_again(self) -> None:
+        if self.isVisible():
+            self.page.plan()
+
+    def _show_night(self) -> None:
+        self.close_at_once()
+        self.context.window.run_command("cluster.maintenance-result")
 
     def show_buttons(self) -> None:
         super().show_buttons()
