@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from typing import Unpack
 
@@ -29,6 +30,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
+from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
 from hvgui.cluster.rules.storage.new_files import tidy_folder
 from hvgui.cluster.rules.storage.space_runway import runway_text
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -58,6 +60,9 @@ class VolumeChooser(QListView):
         self.options: tuple[VolumeOption, ...] = ()
         self.home: StoragePlace | None = None
         """The place that is selected instead of the best one, until another is chosen."""
+        self._offered: tuple[VolumeOption, ...] = ()
+        self._forecast_days: dict[StoragePlace, float] = {}
+        """How long the selected place lasts after the job's trial. The offered days are an estimate before that."""
         self._max_rows = max_rows
         self._area: QScrollArea | None = None
         self._room = 0
@@ -127,10 +132,31 @@ class VolumeChooser(QListView):
         if may_need_more or is_need_assumed:
             doubts = {"may_need_more": may_need_more, "is_need_assumed": is_need_assumed}
             options = [replace(option, **doubts) for option in options]
-        if tuple(options) == self.options:
+        self._offered = tuple(options)
+        self._show_options()
+
+    def follow_forecast(self, answers: Sequence[AfterwardAnswer]) -> None:
+        """Give the selected place the days that the row Afterward has for it."""
+        if not self.options:
+            return
+        chosen = self.chosen_option
+        on_space = (answer for answer in answers if answer.question is StandingQuestion.SPACE)
+        days = next((answer.after for answer in on_space if answer.subject == chosen.name), None)
+        forecast_days = {} if days is None or days == math.inf else {chosen.place: days}
+        if forecast_days != self._forecast_days:
+            self._forecast_days = forecast_days
+            self._show_options()
+
+    def _show_options(self) -> None:
+        days = self._forecast_days
+        options = tuple(
+            replace(option, days_left=days[option.place]) if option.place in days else option
+            for option in self._offered
+        )
+        if options == self.options:
             return
         rows_before = _rows_of(self.options)
-        self.options = tuple(options)
+        self.options = options
         texts = [_spoken_text(option) for option in options]
         if _rows_of(options) != rows_before:
             self._texts.setStringList(texts)
