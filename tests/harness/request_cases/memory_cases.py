@@ -83,7 +83,7 @@ CASES = (
     MemoryCase("Y6", "WIKI", {"minimum_bytes": 128 * MIB}, "may end processes", fix="Keep 512 MB"),
     MemoryCase("Y8", "SPARE", _DYNAMIC | {"startup_bytes": 160 * GIB}, "virtual NUMA", fix=_STATIC),
     MemoryCase("Y8", "WEB", _WIDER, "NUMA spanning is off", _without_spanning, fix=_STATIC),
-    MemoryCase("Y10", "SPARE", {"startup_bytes": 240 * GIB}, "to fail over"),
+    MemoryCase("Y10", "SPARE", {"startup_bytes": 223 * GIB}, "to fail over"),
     MemoryCase("Y11", "WEB", _WIDER, "can only grow to", _with_full_volumes),
     MemoryCase("Y11", "ERP", {"startup_bytes": 16 * GIB}, "memory file", _with_full_volumes, is_refused=True),
     MemoryCase("Y12", "ERP", {"startup_bytes": 250 * GIB}, "OAK has", is_refused=True),
