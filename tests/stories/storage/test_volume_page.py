@@ -317,7 +317,8 @@ def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, 
     dialog = user.sees(JobDialog)
     dialog.form["disk kind"].value = DiskKind.FIXED
     user.reads(lambda: dialog.answer.brief.sentence, f"Volume2 would be {round(gigabytes / 10.24)} % full")
-    assert dialog.answer.brief.rating is rating
+    assert dialog.form.volumes.chosen_option.rating is rating
+    assert dialog.answer.brief.rating is Rating.WARNING  # The job itself works, and no VM stays down.
     user.until(lambda: is_accepted(dialog))
 
 
