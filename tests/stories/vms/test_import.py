@@ -182,7 +182,7 @@ def test_cards_graph_and_tasks_agree_with_the_imported_copy(
     right_click(qtbot, app, Ref(Kind.CLUSTER) if entry == "export" else vm_ref(original.id), IMPORT)
     dialog = visible_widget(app, ImportDialog)
     _says(qtbot, dialog, f"{new_name} will run on")
-    assert dialog.answer.text.count("anti-affinity") == (name == "DC01")
+    assert dialog.answer.text.count("share a node") == (name == "DC01")
     assert_in_view(qtbot, dialog, chart_of(dialog), _PAIRED_PLOT_HEIGHT)
     shown, forecast = dialog.graphs.cards.pair.rows, dialog.job.forecast.preview
 
