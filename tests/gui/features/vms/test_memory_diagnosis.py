@@ -128,3 +128,12 @@ def test_good_news_promises_no_more_than_was_read(basis, rating, words):
     remark = MemoryDiagnosis(Cluster(memory_record([vm])), vm, CALM_PATH, peak=peak).remark()
     assert remark.rating is rating
     assert words in " ".join(remark.lines[:2])
+
+
+def test_sentence_names_the_peak_of_the_figure_if_the_forecast_ends_before_it():
+    vm = dynamic_guest(0)
+    settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
+    vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(3.6 * GIB))
+    path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in ((3.6, 3, 2), (3, 3, 3), (1, 0, 0))))
+    remark = judge(Cluster(memory_record([vm])), vm, path, peak_bytes=3.5 * GIB)
+    assert "for a demand of up to 3.5 GB" in remark.text.replace("\N{NO-BREAK SPACE}", " ")
