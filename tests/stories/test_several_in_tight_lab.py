@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtWidgets import QScrollBar
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.afterward import RowTopic
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME2
 from tests.harness.engine.tight_lab import tight_record
 from tests.harness.window.drawings.lines import agreeing_pairs
 from tests.harness.window.newcomer import Newcomer
@@ -118,3 +121,15 @@ def test_each_vm_has_a_row_and_is_only_down_in_its_turn(qtbot, furnished) -> Non
     assert (band.start_seconds, band.end_seconds) == dialog.rows.rows[1].restart
     assert band.start_seconds == pytest.approx(dialog.rows.rows[0].restart[1])
     assert (dialog.brief().sentence, dialog.brief().figures) == (before.sentence, before.figures)
+
+
+@pytest.mark.parametrize(("present_gib", "growth"), [(600, 2e7), (900, 2e7), (900, 3e4)])
+def test_volume_lasts_equally_long_in_card_and_list(qtbot, furnished, present_gib, growth) -> None:
+    writer = guest_of(0, 3, growth=growth)
+    writer = replace(writer, disks=(replace(writer.disks[0], size_bytes=TIB),))
+    record = cluster_with(writer, guest_of(1, present_gib, VOLUME2, growth=6e5)).record()
+    user = Newcomer(qtbot, furnished(record))
+    dialog = _open(user, "vm.move-storage", writer.name)
+
+    answer = next(answer for answer in dialog.job.harm().afterward if answer.subject == "Volume2")
+    assert dialog.form._chooser.chosen_option.days_left == answer.after

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from typing import Unpack
 
@@ -30,7 +29,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
-from hvgui.cluster.results.afterward import AfterwardAnswer, StandingQuestion
+from hvgui.cluster.results.afterward import AfterwardAnswer, days_by_place_name
 from hvgui.cluster.rules.storage.new_files import tidy_folder
 from hvgui.cluster.rules.storage.space_runway import runway_text
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -140,9 +139,8 @@ class VolumeChooser(QListView):
         if not self.options:
             return
         chosen = self.chosen_option
-        on_space = (answer for answer in answers if answer.question is StandingQuestion.SPACE)
-        days = next((answer.after for answer in on_space if answer.subject == chosen.name), None)
-        forecast_days = {} if days is None or days == math.inf else {chosen.place: days}
+        days = days_by_place_name(answers).get(chosen.name)
+        forecast_days = {} if days is None else {chosen.place: days}
         if forecast_days != self._forecast_days:
             self._forecast_days = forecast_days
             self._show_options()

@@ -1,14 +1,16 @@
-"""The warnings on space of the last of several requests. Its check can't see what the others only take at their end."""
+"""Gives a job's warnings on space the figures of the whole job, which the check of one request can't see."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.records.vms import growth_at_start
+from hvgui.cluster.results.afterward import AfterwardAnswer, days_by_place_name
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, put_used_bytes
 from hvgui.engine.procedures.migration.storage_migration import StorageMigration
 from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure
 from hvgui.engine.state.world import World
+from hvgui.requests.checks.storage.volume_choice import SpaceConcern
 from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.storage_migration import unreserved_bytes
@@ -33,6 +35,17 @@ def with_space_of_all(problems: Sequence[Problem], on_space: Sequence[Problem]) 
     of_all = {_topic_of(warning): warning for warning in on_space}
     replaced = (of_all.get(_topic_of(problem), problem) for problem in problems)
     return list(dict.fromkeys((*replaced, *on_space)))
+
+
+def with_days_of_trial(problems: Sequence[Problem], answers: Sequence[AfterwardAnswer]) -> list[Problem]:
+    """Return the problems with the days of the row Afterward, which also count what the job's guests write."""
+    days = days_by_place_name(answers)
+    return [
+        problem.with_days(days[problem.subject])
+        if isinstance(problem, SpaceConcern) and problem.subject in days
+        else problem
+        for problem in problems
+    ]
 
 
 def _topic_of(problem: Problem) -> tuple[str, str]:

@@ -32,7 +32,7 @@ from hvgui.cluster.rules.storage.volume_space import (
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.checks.storage.space_checks import low_reserve_text
-from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem, warning
+from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem, WarningProblem
 
 PlannedVms = Callable[[StoragePlace], Sequence[VirtualMachine]]
 _MAX_OTHER_STORAGES = 3
@@ -154,7 +154,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
         # A node stands for all its drives here, so only the row can tell which one it is.
         place = None if self.place.is_local else self.place
         margin = MarginKey(StandingQuestion.SPACE, place=place)
-        return warning(code, self.concern, remedy, subject=self.name, margin=margin)
+        return SpaceConcern(code, self.concern, remedy, subject=self.name, margin=margin, option=self)
 
     def concern_as_remark(self, text: str) -> Remark:
         """Return the concern in a dialog's own words."""
@@ -175,6 +175,17 @@ class VolumeOption(msgspec.Struct, frozen=True):
         if self.is_unread:
             return Rating.UNKNOWN
         return Rating.GOOD
+
+
+class SpaceConcern(WarningProblem, frozen=True, kw_only=True):
+    """The warning that a place would be short of space, with the figures of its sentence."""
+
+    option: VolumeOption
+
+    def with_days(self, days_left: float) -> SpaceConcern:
+        """Return the warning with a better figure for how long the place lasts."""
+        option = msgspec.structs.replace(self.option, days_left=days_left)
+        return msgspec.structs.replace(self, message=option.concern, option=option)
 
 
 def volume_option(

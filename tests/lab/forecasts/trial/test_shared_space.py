@@ -1,0 +1,36 @@
+"""The warning on space of several moves counts all that they leave on their target."""
+
+from __future__ import annotations
+
+import pytest
+
+from hvgui.cluster.values.ids import VmId
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder
+from hvgui.lab.forecasts.trial.job_trial import JobTrial
+from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM
+from hvgui.requests.migration.storage_migration import MoveStorage
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+
+
+@pytest.mark.parametrize(
+    ("present_gib", "code", "text"),
+    [
+        (831, LITTLE_ROOM, "85 % full, with 153 GB left"),  # Only the first memory file takes it past the limit.
+        (860, LITTLE_ROOM, "88 % full, with 124 GB left"),
+        (954, FILLS_VOLUME, "97 % full, with 30 GB left"),  # The first move alone has the milder warning.
+    ],
+)
+def test_two_moves_have_one_warning_with_both_memory_files(present_gib, code, text):
+    cluster = cluster_with(guest_of(0, 20), guest_of(1, 20), guest_of(2, present_gib, VOLUME2))
+    assert cluster.volumes[VOLUME1].used_bytes > sum(cluster.vms[vm].disks[0].file_bytes for vm in (0, 1))
+    moves = [MoveStorage(VmId(vm), VOLUME2) for vm in (0, 1)]
+    trial = JobTrial(new_world(cluster.record(), 1), moves, Recorder())
+
+    for move in moves:
+        trial.apply(move)
+
+    (warning,) = (problem for problem in trial.problems if problem.code in (LITTLE_ROOM, FILLS_VOLUME))
+    assert warning.code == code
+    assert text in warning.message.replace("\N{NO-BREAK SPACE}", " ")
