@@ -123,9 +123,9 @@ def test_each_vm_has_a_row_and_is_only_down_in_its_turn(qtbot, furnished) -> Non
     assert (dialog.brief().sentence, dialog.brief().figures) == (before.sentence, before.figures)
 
 
-@pytest.mark.parametrize(("present_gib", "growth"), [(600, 2e7), (900, 2e7), (900, 3e4)])
-def test_volume_lasts_equally_long_in_card_and_list(qtbot, furnished, present_gib, growth) -> None:
-    writer = guest_of(0, 3, growth=growth)
+@pytest.mark.parametrize(("moved_gib", "present_gib", "growth"), [(60, 600, 2e7), (3, 900, 2e7), (3, 900, 3e4)])
+def test_volume_lasts_equally_long_in_card_and_list(qtbot, furnished, moved_gib, present_gib, growth) -> None:
+    writer = guest_of(0, moved_gib, growth=growth)
     writer = replace(writer, disks=(replace(writer.disks[0], size_bytes=TIB),))
     record = cluster_with(writer, guest_of(1, present_gib, VOLUME2, growth=6e5)).record()
     user = Newcomer(qtbot, furnished(record))
