@@ -72,6 +72,10 @@ def _faults(name: str, folder: Path, capsys: pytest.CaptureFixture[str]) -> list
             else:
                 shown += _printed(capsys, command, str(lab))
         lab.unlink()
+        daily = folder / "daily.html"
+        shown += _printed(capsys, "report", str(inventory), "--html", str(daily))
+        shown += _in_report(daily)
+        daily.unlink()
         return shown
 
     # Without processes, all work is done in this one, which has the other stand-ins.
@@ -85,7 +89,7 @@ def _faults(name: str, folder: Path, capsys: pytest.CaptureFixture[str]) -> list
 
 def test_commands_with_reports_are_among_the_reading_commands() -> None:
     with_report = {name for name, entry in COMMANDS.items() if "--html" in entry.synopsis}
-    assert with_report <= set(_READING_COMMANDS)
+    assert with_report <= {*_READING_COMMANDS, "report"}
 
 
 @pytest.mark.thorough

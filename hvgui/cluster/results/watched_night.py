@@ -20,7 +20,7 @@ class PlannedTurn(msgspec.Struct, frozen=True):
 
     node: str
     steps: tuple[PastStep, ...]
-    """They count from the beginning of the night."""
+    """The times count from the beginning of the night."""
 
     def seconds_of(self, step: NightStep) -> float:
         """Return how long one kind of step is planned to take."""

@@ -28,7 +28,7 @@ class TimedStep(NamedTuple):
     start_ms: int
     end_ms: int
     is_open: bool = False
-    """Whether it's still in progress, and only ends at the present."""
+    """Whether the phase is still in progress, and only ends at the present."""
 
     @property
     def seconds(self) -> float:

@@ -133,4 +133,4 @@ class ScriptedSource(Protocol):
     """A simulated ReadingSource, on which made-up colleagues work."""
 
     are_colleagues_quiet: bool
-    """Whether they begin nothing new."""
+    """Whether the colleagues begin nothing new."""

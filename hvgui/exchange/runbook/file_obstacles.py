@@ -10,6 +10,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.gaps import open_gaps_on
 from hvgui.cluster.rules.storage.file_users import disk_files, other_users, real_path
 from hvgui.cluster.rules.storage.storage_access import is_out_of_service
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -117,7 +118,7 @@ def _unreadable_vms(cluster: Cluster) -> dict[VmId, str]:
 
 @remembered_until("doubt_changes")
 def _vms_with_unopened_files(cluster: Cluster) -> dict[VmId, str]:
-    doubted = {vm for gap in cluster.gaps.gaps if gap.topic in _UNSEEN_TOPICS for vm in gap.vms}
+    doubted = {vm for gap in open_gaps_on(cluster, _UNSEEN_TOPICS) for vm in gap.vms}
     clauses = {}
     for vm in cluster.vms.values():
         is_in_doubt = vm.id in doubted or vm.protection.unopened_files or vm.protection.has_unread_chain

@@ -17,7 +17,7 @@ class WayPast(enum.Enum):
 
     REPAIR = "repair"
     WAITING = "waiting"
-    """It's work in progress, which a runbook waits for."""
+    """The obstacle is work in progress, which a runbook waits for."""
     CHECK_BOX = "check box"
     """The user can accept it in a confirmation."""
     STATED_LOSS = "stated loss"
@@ -54,7 +54,7 @@ class Guard(NamedTuple):
     line: str
     obstacles: tuple[Obstacle, ...] = ()
     is_early: bool = False
-    """Whether it can already run before earlier steps, such as the one that shuts its VM down."""
+    """Whether the guard can already run before earlier steps, such as the one that shuts its VM down."""
     compared: str = ""
     """The subject of the value that it compares with the one that was read."""
 

@@ -227,7 +227,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """The VMs that the step starts, resumes or connects, which ends their interruptions."""
     code: StepCode | None = None
     obstacles: tuple[Obstacle, ...] = ()
-    """Why its guards would stop it on the cluster that it was written for."""
+    """Why the step's guards would stop it on the cluster that it was written for."""
     partner_guards: tuple[str, ...] = ()
     """Those of `before` that check partners. A followed cluster knows better which are up, and replaces them."""
     undo_attempt: tuple[str, ...] = ()

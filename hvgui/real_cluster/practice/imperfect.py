@@ -16,9 +16,9 @@ IMPERFECT_NAME = "IMPERFECT"
 LARGE_VM = "ARCHIVE"
 """A colleague moves its files, which takes hours."""
 FORGOTTEN_VM = "OLD01"
-"""Its disk was deleted."""
+"""The VM whose disk was deleted."""
 UNREADABLE_VM = "OLD02"
-"""Its disk is damaged, so nobody knows what that builds on."""
+"""The VM whose disk is damaged, so nobody knows what that builds on."""
 _FILE_NOT_FOUND = 0x80070002
 _FILE_CORRUPT = 0x80070570
 _WEAK_DRIVE = (2, 5)

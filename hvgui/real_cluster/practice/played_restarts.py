@@ -11,7 +11,7 @@ from hvgui.requests.nodes.servicing import InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownNode
 
 UPDATES = ("KB9000001", "KB9000002")
-"""They are made up."""
+"""These values are made up."""
 _INSTALL_MS = 10_000
 _BOOT_SECONDS = 30.0
 """Much shorter than on a real server, so that nobody has to wait long for practice."""

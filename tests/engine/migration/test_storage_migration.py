@@ -14,6 +14,7 @@ from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import migration_progress
+from hvgui.requests.core.powershell import TIMED
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -219,7 +220,7 @@ def test_commands_include_the_authentication_between_hosts(name: str, told: str)
     """CredSSP requires a user signed in at the source. 2025 turns on Credential Guard, which breaks it."""
     cluster = Cluster(replace(unclustered_lab().world.cluster.record(), profile=PROFILES[name]))
     assert told in MoveStorage(VM, to=NODE2).statements(cluster)
-    assert "#" not in MoveStorage(VM, volume=VOLUME1).statements(cluster)
+    assert "#" not in MoveStorage(VM, volume=VOLUME1).statements(cluster).replace(TIMED, "")
 
 
 def test_cut_link_ends_the_storage_migration() -> None:

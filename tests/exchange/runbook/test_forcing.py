@@ -59,6 +59,7 @@ _QUESTIONS_OF_FILES = {
         "Get-ChildItem -Force": "List hidden files too? A link among them must be found.",
         "Remove-Item -Force": "Delete hidden files too? The test has created the folder, and no VM or link needs it.",
     },
+    "scheduled_task.py": {"Register-ScheduledTask -Force": "Replace the task? It's this cluster's earlier report."},
     "collector.py": {"-Force": "Overwrite the collector's output? It's a temporary file of hvgui."},
 }
 """The answers that only hold in one file."""

@@ -23,7 +23,7 @@ from tests.harness.window.every_dialog import every_object
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 SAMPLE = "article-lab"
-_ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.steps", "vm.connect"}
+_ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.daily-report", "file.steps", "vm.connect"}
 
 
 def _entries(menu: QMenu) -> Iterator[str]:

@@ -19,6 +19,7 @@ from hvgui.gui.jobs.experiment.tracks import ConditionScale, Track
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.refusals.veil import Veil
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
@@ -114,7 +115,7 @@ class ExperimentView(QWidget, Generic[R, F]):
         """Put the answer and these graphs beside the sliders, and show the experiment."""
         self._graphs = graphs
         self._column.addWidget(self.reset, 0, Qt.AlignmentFlag.AlignLeft)
-        self._column.addLayout(below_sliders, 1)
+        add_layout(self._column, below_sliders, 1)
         self.form_area = scrolled(self._form, self)
         sides = hbox(self.form_area, (self._build_answer(), 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), self._build_buttons(), margins=0, spacing=0))

@@ -17,7 +17,7 @@ _SIDE_MARGINS = 60
 
 
 class ObstacleBoxes(QScrollArea):
-    """It's hidden while there is no obstacle. A box is only ever ticked by the user."""
+    """A column of check boxes, which is hidden while it has none. Only the user ever ticks one."""
 
     changed = Signal()
 

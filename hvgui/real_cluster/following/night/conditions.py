@@ -41,7 +41,7 @@ class ConditionState(enum.Enum):
     WARNING = enum.auto()
     UNREAD = enum.auto()
     LATER = enum.auto()
-    """It can't be judged before an earlier condition is met."""
+    """The condition can't be judged before an earlier one is met."""
 
 
 class Condition(NamedTuple):

@@ -168,6 +168,8 @@ def _remedy(cluster: Cluster) -> str:
         return f"Bring {plural(len(outage.nodes), 'the node', 'the nodes')} back, and wait for the repair."
     if not has_room_for_repair(cluster.pool):
         return "Replace the failed drive, and wait for the repair."
+    if progress.seconds_left == inf and all(drive.state is DriveState.OK for drive in cluster.pool.drives):
+        return "Wait until the pool has repaired its volumes."
     if outage.drives or progress.seconds_left == inf:
         return "Wait for the repair. It begins when the drive is replaced, or 15 minutes after it failed."
     left = format_bytes(progress.total_bytes - progress.done_bytes)

@@ -100,7 +100,7 @@ class NightDialog(GraphDialog):
 
     @property
     def opening_size(self) -> QSize:
-        """It stays open all night, so it doesn't grow with the screen."""
+        """The dialog stays open all night, so it doesn't grow with the screen."""
         return _SIZE * text_scale(self)
 
     @property
