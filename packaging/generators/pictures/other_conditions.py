@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.migration.migrate.experiment.tracks import LINK_SPEEDS
+from hvgui.gui.features.migration.migrate.experiment.scales import LINK_SPEEDS
 from hvgui.gui.model.objects import vm_ref
 from pictures.scene import Scene
 

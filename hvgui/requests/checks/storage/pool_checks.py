@@ -168,10 +168,10 @@ def _remedy(cluster: Cluster) -> str:
         return f"Bring {plural(len(outage.nodes), 'the node', 'the nodes')} back, and wait for the repair."
     if not has_room_for_repair(cluster.pool):
         return "Replace the failed drive, and wait for the repair."
-    if progress.seconds_left == inf and all(drive.state is DriveState.OK for drive in cluster.pool.drives):
-        return "Wait until the pool has repaired its volumes."
     if outage.drives or progress.seconds_left == inf:
-        return "Wait for the repair. It begins when the drive is replaced, or 15 minutes after it failed."
+        has_lost_drive = any(drive.state is not DriveState.OK for drive in cluster.pool.drives)
+        start = " It begins when the drive is replaced, or 15 minutes after it failed." if has_lost_drive else ""
+        return f"Wait for the repair.{start}"
     left = format_bytes(progress.total_bytes - progress.done_bytes)
     return (
         f"Wait for the repair, which has {left} left and takes about {format_seconds(rounded(progress.seconds_left))}."

@@ -10,6 +10,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.watched_night import TurnPhase, WatchedNight
 from hvgui.cluster.results.watched_night_text import minutes_between, updates_phrase
 from hvgui.gui.features.nodes.patch_night.condition_list import ConditionListView
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, push_button, spring, with_name
 from hvgui.gui.widgets.dialogs import Page
@@ -35,8 +36,8 @@ class NightPage(Page):
         self.is_late.setToolTip(tr("It stays off until hvgui has called it late, which takes a while."))
         self._note = WrappedLabel(parent=self, tone=Ink.MUTED, name="night note")
         self.column.addWidget(self.of_present)
-        self.column.addLayout(hbox(self.no_restart, spring(), margins=(_INDENT, 0, 0, 0)))
-        self.column.addLayout(hbox(self.play, spring(), margins=0))
+        add_layout(self.column, hbox(self.no_restart, spring(), margins=(_INDENT, 0, 0, 0)))
+        add_layout(self.column, hbox(self.play, spring(), margins=0))
         self.column.addWidget(self.is_late)
         self.column.addWidget(self.of_next)
         self.column.addWidget(self._note)
