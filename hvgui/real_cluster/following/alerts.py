@@ -132,7 +132,9 @@ class Alerts:
             self._has_changed = False
             self._look = self._session.thread.calculate(partial(_look_at, last.record, self._accepted(), now_ns))
         look = self._look
-        if look is None or self._looked is None or not look.done() or look.cancelled() or news.awaits_outage(now_ns):
+        if look is None or self._looked is None:
+            return []
+        if not look.done() or look.cancelled() or news.awaits_outage(now_ns):
             return []
         self._look = None
         if nodes_up(last.record.nodes) - nodes_up(self._looked.record.nodes):

@@ -325,8 +325,10 @@ class PaletteModel(QAbstractListModel):
 
     def _with_destination(self, entry: Entry, wanted: str, objects: Sequence[tuple[str, Ref]]) -> Entry:
         """Return a migration with the node that follows `to`."""
+        if entry.key not in MIGRATION_KINDS or entry.target is None:
+            return entry
         _, destination = split_destination(wanted)
-        for name, ref in objects if entry.key in MIGRATION_KINDS and entry.target is not None else ():
+        for name, ref in objects:
             if ref.kind is Kind.NODE and name.casefold() in destination.split():
                 return replace(entry, title=tr("{command} to {node}", command=entry.title, node=name), destination=ref)
         return entry
