@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QScrollBar
 
+from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.afterward import RowTopic
 from hvgui.cluster.results.rating import Rating
@@ -89,6 +90,49 @@ def test_move_without_room_shows_the_shortage_and_moves_what_fits(qtbot, furnish
     assert not dialog.picture.isVisible()
     dialog.banner.afterward.items[RowTopic.SPACE].click()
     assert dialog.picture.isVisible()
+
+
+def test_card_counts_all_vms_that_are_short(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(Lab.load("inherited-cluster").world.cluster.record()))
+    dialog = _open(user, "vm.memory", "APP1", "APP2", "APP3", "APP4", "APP5")
+    dialog.form.dynamic.control.click()
+    dialog.form.startup.value = 4 * GIB
+    dialog.form.minimum.value = 2 * GIB
+    dialog.form.maximum.value = 6 * GIB
+    _settle(user, dialog, lambda: dialog.job.draft.restarted_vms)
+
+    assert dialog.brief().sentence.endswith(" and 4 more will restart with too little memory")
+    assert "5 VMs lack memory" in dialog.brief().afterward_text
+
+
+def test_the_one_vm_that_fits_is_named(qtbot, furnished) -> None:
+    user = Newcomer(qtbot, furnished(Lab.load("inherited-cluster").world.cluster.record()))
+    dialog = _open(user, "vm.move-storage", "APP6", "DWH")
+    files = next(option for option in dialog.job.draft.options if option.name == "Files")
+    dialog.form._chooser.choose(files.place)
+    dialog.form.recheck()
+    _settle(user, dialog, dialog.refusal.isVisible)
+    user.presses("Or: Move only APP6, which fits")
+    _settle(user, dialog, lambda: dialog.job.draft.requests)
+
+    assert "Only APP6 moves to Files" in dialog.brief().text
+
+
+def test_card_counts_the_short_vms_also_without_a_restart(qtbot, furnished) -> None:
+    lab = Lab.load("inherited-cluster")
+    lab.run(minutes=2)  # At midnight, the guests give back what they need by day.
+    cluster = lab.world.cluster
+    names = ("TEST1", "TEST2", "TEST3")
+    for vm in [vm for vm in cluster.vms.values() if vm.name in names]:
+        settings = replace(vm.memory.settings, maximum_bytes=6 * GIB)
+        cluster.put(replace(vm, memory=replace(vm.memory, settings=settings)))
+    user = Newcomer(qtbot, furnished(cluster.record()))
+    dialog = _open(user, "vm.memory", *names)
+    dialog.form.maximum.value = 7 * GIB
+    _settle(user, dialog, lambda: dialog.job.draft.changes)
+
+    assert dialog.brief().sentence.endswith(" and 2 more will have too little memory")
+    assert "3 VMs lack memory" in dialog.brief().afterward_text
 
 
 def test_memory_that_no_placement_has_gets_no_migration_as_a_cure(qtbot, furnished) -> None:

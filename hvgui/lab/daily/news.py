@@ -168,11 +168,16 @@ def _counted(findings: Sequence[HealthFinding], adjective: str) -> list[str]:
 
 
 def _finding_line(finding: HealthFinding, *, is_new: bool) -> ReportLine:
+    detail = ""
+    if is_new:
+        detail = f"{finding.consequence} {finding.fix.advice}"
+    elif finding.severity is HealthSeverity.CRITICAL:
+        detail = finding.consequence
     return ReportLine(
         f"{finding.title}.",
         finding.severity.rating,
         finding.severity.value.capitalize(),
-        f"{finding.consequence} {finding.fix.advice}" if is_new else "",
+        detail,
         is_new,
         finding.key,
         finding.days_left,

@@ -162,7 +162,7 @@ def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             consequence=WITHOUT_SPARE_STORAGE_NETWORK,
         )
     for (network, speed), nodes in nodes_by_slow_network.items():
-        text = f"{network.name} has {format_link_speed(speed)} on {names_text(nodes)}."
+        text = f"{network.name} is slow for storage: it has {format_link_speed(speed)} on {names_text(nodes)}."
         rdma = " with RDMA" if count > SMALL_POOL_NODES else ""
         yield warning_finding(
             network,

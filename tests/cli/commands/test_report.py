@@ -311,7 +311,10 @@ def test_host_has_drives_and_no_question_on_nodes(tmp_path: Path, capsys: pytest
 @pytest.mark.thorough
 def test_old_inventory_says_its_date_in_the_answer(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["report", "inherited-cluster", "--strict"]) == 1
-    assert capsys.readouterr().out.startswith("LARK-CL1 as it was at 10:35 on 20 Oct 2026: 3 critical findings")
+    text = capsys.readouterr().out
+    assert text.startswith("LARK-CL1 as it was at 10:35 on 20 Oct 2026: 3 critical findings")
+    assert "Critical: PAYROLL has an ISO from a local disk. It stays offline if" in text
+    assert "Cluster A is slow for storage" in text
 
 
 @pytest.mark.parametrize(

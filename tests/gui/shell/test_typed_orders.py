@@ -61,6 +61,7 @@ def test_most_words_decide_when_nothing_matches_all(window: MainWindow) -> None:
         "take hv02 out of maintenance": "HV02: Resume",
         "what happens if hv02 dies": "HV02: Simulate failure",
         "put sql01 on volume2": "SQL01: Move storage",
+        "email me every morning": "File: Daily report",
         "yonder sql01": "Go to SQL01",
     }
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted

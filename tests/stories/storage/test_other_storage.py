@@ -12,6 +12,7 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.experiment.writing.view import WritingExperimentView
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.objects import vm_ref
+from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.forecasts.experiments.conditions import Notice
 from tests.harness.engine.tight_lab import tight_record
 from tests.harness.inventories.barely_read import barely_read_record
@@ -81,5 +82,22 @@ def test_assumed_speed_gets_the_time_alone_and_a_link_to_the_real_one(qtbot, fur
 
     assert view.answer.brief.rating is not Rating.GOOD
     assert len(view.answer.brief.figures) == 1
+    assert view.answer.brief.sentence == f"It would take {format_time_left(view._drawn.preview.duration_seconds)}"
     assert not any(view.speed.slider.track.notices[:3])
     assert (view.graphs.latency.isVisible(), view.use.isVisible(), view.enter_link.isVisible()) == (False, False, True)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("command", ["vm.add-disk", "vm.move-storage"])
+def test_time_follows_the_slider_on_a_pool_whose_file_system_was_not_read(qtbot, furnished, command: str) -> None:
+    user = Newcomer(qtbot, furnished(load_cluster("inherited-cluster").cluster.record()))
+    _, view = _open_experiment(user, command, "APP6")
+
+    view.set_value(view.scale, 200e6)
+    _wait_for_answer(user, view)
+
+    seconds = view._drawn.preview.duration_seconds
+    assert seconds > 40 * GIB / 200e6
+    assert view.answer.brief.sentence == f"It would take {format_time_left(seconds)}"
+    assert ("NTFS" in view.answer.brief.outcome) == (command == "vm.add-disk")
+    assert view.enter_link.isVisible()

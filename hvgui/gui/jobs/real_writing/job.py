@@ -8,7 +8,7 @@ from hvgui.cluster.results.metrics import MeasuredDisks
 from hvgui.cluster.results.slow_disks import format_wait
 from hvgui.cluster.rules.storage.neighbors import find_neighbors
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.exchange.recording.live_readings import FileWork
 from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE
@@ -80,6 +80,11 @@ class WritingJob(Job[D]):
     def moves_data(self) -> bool:
         """False if its files take their space without any traffic, so that the storage's speed doesn't matter."""
         return True
+
+    @property
+    def volumes_on_assumed_refs(self) -> tuple[VolumeId, ...]:
+        """The volumes on which it only writes no zeros because the lab assumes that they have ReFS."""
+        return ()
 
     @property
     def own_vms(self) -> set[VmId]:

@@ -29,6 +29,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.merge-snapshots": ("Merge snapshots now", "delete checkpoint"),
     "vm.revert": ("roll back", "rollback", "apply checkpoint"),
     "file.table": ("Plan a cluster from RVTools",),
+    "file.daily-report": ("email", "e-mail", "mail report", "morning report", "alerts", "notify"),
     "file.connect": ("practice cluster",),
     "vm.connect": ("console", "vmconnect"),
     "vm.turn-off": ("power off",),
@@ -115,6 +116,7 @@ EVERYDAY_WORDS: dict[str, tuple[str, ...]] = {
     "vm.start": ("bring up", "fire up", "switch on"),
     "vm.revert": ("restore snapshot", "restore checkpoint", "go back"),
     "file.import-vm": ("copy",),
+    "file.daily-report": ("email every morning", "mail every day", "send report", "schedule report", "Teams", "Slack"),
     "node.drain": ("empty", "maintenance", "move everything", "out of service"),
     "node.resume": (
         "out of maintenance",

@@ -12,7 +12,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.devices import Device, DeviceKind
 from hvgui.cluster.rules.measurements.copy_speeds import drive_bytes_per_second
-from hvgui.cluster.values.ids import NetworkId, SanId
+from hvgui.cluster.values.ids import NetworkId, SanId, VolumeId
 from hvgui.lab.forecasts.experiments.conditions import Notice
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
@@ -40,6 +40,9 @@ class WritingRoute(msgspec.Struct, frozen=True):
 
     can_be_kept: bool = True
     """False for a pool or a node's own drive. No request changes their speed, so only a trial can have it."""
+
+    volumes_as_ntfs: tuple[VolumeId, ...] = ()
+    """Those that the lab only assumes to have ReFS. They are tried with NTFS, where the speed matters."""
 
     def requests_to_set(self, conditions: WritingConditions) -> tuple[Request, ...]:
         """Return the requests that give a lab this speed."""

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.results.devices import Device
 from hvgui.cluster.results.slow_disks import DiskEffect, SlowDisks
 from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
@@ -84,6 +85,8 @@ def _notice_of(slow_disks: SlowDisks | None, *, has_ended: bool) -> Notice:
 
 def _fork_at_speed(start: World, route: WritingRoute, conditions: WritingConditions) -> World:
     world = fork_with(start, route.requests_to_set(conditions))
+    for volume in route.volumes_as_ntfs:
+        world.cluster.put(replace(world.cluster.volumes[volume], file_system=FileSystem.NTFS))
     if not route.can_be_kept and conditions != route.real:
         _force_speed(world, route.device, conditions.bytes_per_second)
     return world

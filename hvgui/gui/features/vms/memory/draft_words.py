@@ -69,9 +69,23 @@ def _reword_shortages(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Iter
             yield remark
 
 
+def _list_too_small(shortages: Sequence[MemoryRemark]) -> list[str]:
+    return [shortage.subject for shortage in shortages if shortage.code == DEMAND_ABOVE_LIMIT]
+
+
+def _worst_and_others(names: Sequence[str]) -> str:
+    worst, *others = names
+    if not others:
+        return worst
+    return counted(len(others), "{vm} and {other}", "{vm} and {count} more", vm=worst, other=others[0])
+
+
 def _led_by_shortage(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) -> Brief:
     first, *others = shortages
     headline, reason, *explanations = first.lines
+    if first.code == DEMAND_ABOVE_LIMIT and len(too_small := _list_too_small(shortages)) > 1:
+        reason, explanations = as_sentence(headline), [reason, *explanations]
+        headline = tr("{vms} will have too little memory", vms=_worst_and_others(too_small))
     words = Brief("", remarks=tuple(others)).with_lead(replace(first, text=headline))
     words = replace(words, outcome=f"{reason} {_describe_other_job(outlook)}".strip())
     return with_explanations(words, [*explanations, _describe_scope(outlook)])
@@ -127,9 +141,8 @@ def _describe_restart(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark])
     vms = [outlook.cluster.vms[vm] for vm in outlook.draft.restarted_vms if vm in outlook.cluster.vms]
     headline = tr("{vms} will restart", vms=few_names([vm.name for vm in vms]))
     restarted = {vm.name for vm in vms}
-    too_small = (one.subject for one in shortages if one.code == DEMAND_ABOVE_LIMIT and one.subject in restarted)
-    if worst := next(too_small, ""):
-        headline = tr("{vm} will restart with too little memory", vm=worst)
+    if too_small := [name for name in _list_too_small(shortages) if name in restarted]:
+        headline = tr("{vms} will restart with too little memory", vms=_worst_and_others(too_small))
     effect = _describe_downtime(outlook, vms[0]) if len(vms) == 1 else _describe_turns(outlook, vms)
     words = Brief(headline, Rating.GOOD, (*shortages, *notes_on_maximum(outlook)), outcome=effect, code=INTERRUPTS)
     described = sum_up(outlook, _describe_each(outlook))

@@ -7,9 +7,12 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.brief import PENDING, Brief, Figure
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS, DiskEffect, format_wait
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.jobs.answers.draft_answer import with_caveats_of_form
 from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.answers.sentences import with_wait_in_quiet_line
@@ -30,6 +33,9 @@ def answer_at_speed(job: Job[Any], route: WritingRoute, tried: Preview, real: Pr
     if tried.refusals:
         return Brief(tr("The job would be refused"), Rating.BAD, outcome=tried.refusals[0].message)
     figures = tuple(_compare_times(tried, real))
+    if route.volumes_as_ntfs:
+        doubt = tr("That holds for NTFS. The file system wasn't read, and on ReFS the speed doesn't matter.")
+        return Brief(_describe_time(tried), NEUTRAL, outcome=doubt, figures=figures)
     if not route.has_tracks:
         doubt = tr("Only the time is forecast, because it isn't known how busy the storage is.")
         return Brief(_describe_time(tried), NEUTRAL, outcome=doubt, figures=figures)
@@ -47,7 +53,19 @@ def answer_at_speed(job: Job[Any], route: WritingRoute, tried: Preview, real: Pr
 def _describe_time(tried: Preview) -> str:
     if tried.duration_seconds is None:
         return tr("It would take longer than {time}", time=format_time_left(float(tried.seconds[-1])))
-    return tr("It would take {time}", time=whole_time(tried.duration_seconds, tried.time_range).value)
+    return tr("It would take {time}", time=_time_at_speed(tried.duration_seconds, tried.time_range).value)
+
+
+def _time_at_speed(seconds: float, time_range: TimeRange | None) -> Figure:
+    """The slider gives the speed, so the time of the graph takes the place of a range about it."""
+    if time_range is None or not _gives_way(time_range):
+        return whole_time(seconds, time_range)
+    time = format_time_left(seconds)
+    return Figure(f"≥ {time}" if time_range.unread_bytes else time, marked(tr("in all")))
+
+
+def _gives_way(time_range: TimeRange | None) -> bool:
+    return time_range is not None and (time_range.is_too_wide or time_range.guess is Guess.STORAGE_SPEED)
 
 
 def _describe_other_vms(tried: Preview, device: str) -> Brief:
@@ -66,10 +84,10 @@ def _compare_times(tried: Preview, real: Preview) -> Iterator[Figure]:
     if tried.duration_seconds is None:
         yield Figure(f"> {format_time_left(float(tried.seconds[-1]))}", tr("in all"))
         return
-    time = whole_time(tried.duration_seconds, tried.time_range)
-    if real.duration_seconds is not None:
+    time = _time_at_speed(tried.duration_seconds, tried.time_range)
+    if real.duration_seconds is not None and not _gives_way(real.time_range):
         real_time = whole_time(real.duration_seconds, real.time_range)
-        if real_time.value != time.value and real_time.rating is not Rating.UNKNOWN:
+        if real_time.value != time.value:
             time = replace(time, label=tr("instead of {real}", real=real_time.value))
     yield time
 

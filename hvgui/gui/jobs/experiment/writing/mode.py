@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.results.devices import Device, DeviceKind
 from hvgui.cluster.rules.storage.neighbors import is_load_known
+from hvgui.cluster.values.ids import SanId
 from hvgui.gui.jobs.experiment.mode import ExperimentMode
 from hvgui.gui.jobs.experiment.writing.view import WritingExperimentView
 from hvgui.gui.jobs.graphs.load_views import device_of_place
@@ -47,9 +48,10 @@ class WritingExperimentMode(ExperimentMode[WritingRoute, WritingExperimentView])
         if device is None or question is None or not job.draft.can_be_sent or not device_exists(cluster, device):
             return None
         is_known = is_speed_known(cluster, device) and is_load_known(cluster, job.place)
-        has_tracks = is_known and device.kind is not DeviceKind.DRIVE
+        as_ntfs = job.volumes_on_assumed_refs
+        has_tracks = is_known and device.kind is not DeviceKind.DRIVE and not as_ntfs
         real = WritingConditions(speed_of(cluster, device))
-        return WritingRoute(question, device, real, has_tracks, has_speed_setting(cluster, device))
+        return WritingRoute(question, device, real, has_tracks, has_speed_setting(cluster, device), as_ntfs)
 
     def _find_device(self) -> Device | None:
         """Return what limits the job, or else what it writes to. None: it moves no data."""
@@ -57,10 +59,14 @@ class WritingExperimentMode(ExperimentMode[WritingRoute, WritingExperimentView])
             return None
         route = find_route(self._job)
         stop = None if route is None else route.limit or route.destination
-        if stop is not None:
-            return stop.device
-        # A job of less than a second has no route, but would have one on slower storage.
-        return device_of_place(self._job.cluster, self._job.place)
+        if stop is None:
+            # A job of less than a second has no route, but would have one on slower storage.
+            return device_of_place(self._job.cluster, self._job.place)
+        device = stop.device
+        if device.kind is DeviceKind.PATH and self._job.cluster.pool.is_san(SanId(device.number)):
+            # A pool has no paths with a speed of their own.
+            return Device(DeviceKind.SAN, number=device.number)
+        return device
 
     def build_view(self, route: WritingRoute) -> WritingExperimentView:
         subject = self._dialog.draft_brief().sentence

@@ -80,7 +80,8 @@ class WritingExperimentView(ExperimentView[WritingRoute, WritingForecast]):
                 "&Speed of {node}'s path", node=escape_mnemonic(node_name(job.cluster, NodeId(route.device.node or 0)))
             )
         self.speed = self.add_slider(self.scale, heading, "storage speed")
-        self.enter_link = link_button(tr("&Enter the real speed..."), "enter real speed", self._enter_real_speed)
+        enter_text = "&Enter the file system..." if route.volumes_as_ntfs else "&Enter the real speed..."
+        self.enter_link = link_button(tr(enter_text), "enter real speed", self._enter_real_speed)
         self._column.addWidget(self.enter_link, 0, Qt.AlignmentFlag.AlignLeft)
         self.graphs = WritingGraphs(job, self.scale)
         self.lay_out(self.graphs, vbox(spring(), margins=0))
