@@ -44,7 +44,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.reports.maintenance_report import maintenance_report
-from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.core.plan import Runbook
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.lab.health.check import first_look

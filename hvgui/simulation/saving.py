@@ -10,7 +10,7 @@ from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.files.replacing import KeptFileError, any_file
 from hvgui.exchange.reports.runbook_report import runbook_files
-from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.core.plan import Runbook
 from hvgui.simulation.arguments import as_flag
 from hvgui.simulation.errors import NotReplacedError
 

@@ -29,7 +29,7 @@ from hvgui.exchange.tables import table
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT
 from hvgui.lab.workers.pacing import SLICE_SECONDS
-from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE
+from hvgui.real_cluster.steps.confirmation.allowed import MAX_STEPS_AT_ONCE
 from hvgui.requests.checks.storage.storage_checks import CRITICAL_FREE_BYTES, MANUAL_START_SECONDS
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 

@@ -27,7 +27,7 @@ _MODULES = (
     "what_if.background",
     "what_if.failure_preview",
 )
-_OTHER_MODULES = ("numpy.random", "numpy.ma", "hvgui.real_cluster.steps.proposal")
+_OTHER_MODULES = ("numpy.random", "numpy.ma", "hvgui.real_cluster.steps.confirmation.proposal")
 
 # With a lower priority, a worker gets next to no time beside other tests, and its own test waits in vain.
 process_pool._NICE_INCREMENT = 0

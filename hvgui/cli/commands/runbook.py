@@ -23,7 +23,7 @@ from hvgui.cli.terminal import (
 from hvgui.cluster.rules.knowledge.clients import reported_connections
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.runbook_report import runbook_files
-from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook, RunbookStep
+from hvgui.exchange.runbook.core.plan import FINAL_TITLE, Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import (
     by_hand_sentences,
     dependency_sentences,

@@ -12,7 +12,7 @@ from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.files.replacing import Replaceable
 from hvgui.exchange.reports.rendering import render
-from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep
+from hvgui.exchange.runbook.core.plan import FinalNode, Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import (
     by_hand_sentences,
     dependency_sentences,

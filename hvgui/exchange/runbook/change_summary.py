@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from hvgui.exchange.runbook.library import for_host
-from hvgui.exchange.runbook.plan import RunbookStep, code_of
+from hvgui.exchange.runbook.core.library import for_host
+from hvgui.exchange.runbook.core.plan import RunbookStep, code_of
 from hvgui.requests.core.console import typable_comment, with_typable_literals
 
 _MAX_LINES = 40

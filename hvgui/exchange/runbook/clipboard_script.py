@@ -12,10 +12,10 @@ from itertools import islice
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.runbook.change_summary import change_summary
-from hvgui.exchange.runbook.library import definitions_for, for_host
-from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
+from hvgui.exchange.runbook.core.library import definitions_for, for_host
+from hvgui.exchange.runbook.core.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
 from hvgui.exchange.runbook.script import IS_CONSTRAINED, IS_POWERSHELL_7
-from hvgui.exchange.runbook.standalone import StandaloneSteps
+from hvgui.exchange.runbook.steps.standalone import StandaloneSteps
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.console import as_block, for_console, statement_count, with_typable_literals
 from hvgui.requests.core.powershell import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.runbook.plan import Interruption, InterruptionKind, Runbook, RunbookStep
+from hvgui.exchange.runbook.core.plan import Interruption, InterruptionKind, Runbook, RunbookStep
 
 _MAX_VMS = 5
 

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from msgspec.structs import replace
 
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.runbook.library import for_host, library_text, library_texts
-from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepCode, StepForecast
+from hvgui.exchange.runbook.core.library import for_host, library_text, library_texts
+from hvgui.exchange.runbook.core.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepCode, StepForecast
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
 from hvgui.exchange.runbook.timed_commands import timed_run
 from hvgui.requests.core.cmdlet_modules import qualified

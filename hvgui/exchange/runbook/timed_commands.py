@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from hvgui.cluster.records.storage import StorageJob, StorageRoute, TimedJob
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.runbook.plan import RunbookStep
+from hvgui.exchange.runbook.core.plan import RunbookStep
 from hvgui.requests.core.powershell import TIMED, quoted
 
 _JOBS = "|".join(job.value for job in StorageJob)

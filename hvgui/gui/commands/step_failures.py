@@ -11,9 +11,9 @@ from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.model.labels.real_steps import skips_headline, step_state
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.failures import is_role_refreshed
-from hvgui.real_cluster.steps.selected_vms import why_not_start
-from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.outcome.failures import is_role_refreshed
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
+from hvgui.real_cluster.steps.partners.selected_vms import why_not_start
 from hvgui.real_cluster.steps.unfinished_vms import UnfinishedVm, find_unfinished_vm
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.high_availability import RefreshRole

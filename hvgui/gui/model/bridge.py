@@ -41,8 +41,8 @@ if TYPE_CHECKING:
     from hvgui.cluster.records.tasks import EndedTask
     from hvgui.lab.running.cluster_session import ClusterSession
     from hvgui.real_cluster.steps.gate import ChangeGate
-    from hvgui.real_cluster.steps.sequence import SequenceStatus
-    from hvgui.real_cluster.steps.step_list import ExecutedStep
+    from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
+    from hvgui.real_cluster.steps.series.sequence import SequenceStatus
 
 TICK_MS = 33
 """Interval for reading the outbox: thirty times a second."""
@@ -266,7 +266,7 @@ class Bridge(QObject):
 
     def why_not_sent(self, requests: tuple[Request, ...]) -> str:
         """Return why one confirmation can't carry out these requests on the followed cluster, or an empty text."""
-        from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together  # noqa: PLC0415  not for labs
+        from hvgui.real_cluster.steps.confirmation.allowed import split_into_steps, why_not_together  # noqa: PLC0415  not for labs
 
         # A dialog asks for each of its buttons, and a series has many steps to check.
         if self._last_checked[:2] != (self.revision, requests):
@@ -280,7 +280,7 @@ class Bridge(QObject):
         """Return the steps that are open, or that another one is about to follow."""
         if not self.steps:
             return []
-        from hvgui.real_cluster.steps.step_list import unended_steps  # noqa: PLC0415  not for labs
+        from hvgui.real_cluster.steps.outcome.step_list import unended_steps  # noqa: PLC0415  not for labs
 
         return unended_steps(self.steps)
 

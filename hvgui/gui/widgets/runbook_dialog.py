@@ -14,7 +14,7 @@ from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
-from hvgui.exchange.runbook.plan import Runbook, RunbookStep
+from hvgui.exchange.runbook.core.plan import Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import interruption_cell
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext

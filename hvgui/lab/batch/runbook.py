@@ -12,8 +12,8 @@ from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.exchange.runbook.plan import Runbook, RunbookStep
-from hvgui.exchange.runbook.temporary_settings import with_settings_set_back
+from hvgui.exchange.runbook.core.plan import Runbook, RunbookStep
+from hvgui.exchange.runbook.steps.temporary_settings import with_settings_set_back
 from hvgui.lab.batch.runbook_making.assembling import assembled_runbook
 from hvgui.lab.batch.runbook_making.early_end import EarlyEnd, find_early_end, find_endangered
 from hvgui.lab.batch.runbook_making.history import HistoryPart, day_of_rehearsal, history_parts

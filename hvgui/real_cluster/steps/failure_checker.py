@@ -14,14 +14,14 @@ from hvgui.exchange.recording.step_records import FailureChecked, FoundProblem, 
 from hvgui.lab.incidents.from_logs.logged_errors import SAME_SECOND_MS, find_clues, select_explaining
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
-from hvgui.real_cluster.steps.explanation import UNEXPLAINED_CAUSES
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
-from hvgui.real_cluster.steps.outages import OutageWatch
-from hvgui.real_cluster.steps.repeated_checks import repeat_checks
-from hvgui.real_cluster.steps.settling import MAX_UNREAD_MS, SILENCE_MS
-from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.outcome.explanation import UNEXPLAINED_CAUSES
+from hvgui.real_cluster.steps.outcome.repeated_checks import repeat_checks
+from hvgui.real_cluster.steps.outcome.settling import MAX_UNREAD_MS, SILENCE_MS
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence
+from hvgui.real_cluster.steps.readings.outages import OutageWatch
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
 

@@ -34,16 +34,16 @@ from hvgui.exchange.recording.step_records import (
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.steps.absent_vms import VmPresence
-from hvgui.real_cluster.steps.boot_watch import ASSUMED_GUEST_TIME, BootWatch, GuestTime
-from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
-from hvgui.real_cluster.steps.failures import find_fixed_failures
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
-from hvgui.real_cluster.steps.progress import ProgressWatch
-from hvgui.real_cluster.steps.settling import READ_AGAIN_MS, OpenStep
-from hvgui.real_cluster.steps.step_list import ExecutedStep, carried_steps
+from hvgui.real_cluster.steps.outcome.absent_vms import VmPresence
+from hvgui.real_cluster.steps.outcome.failures import find_fixed_failures
+from hvgui.real_cluster.steps.outcome.progress import ProgressWatch
+from hvgui.real_cluster.steps.outcome.settling import READ_AGAIN_MS, OpenStep
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep, carried_steps
+from hvgui.real_cluster.steps.readings.boot_watch import ASSUMED_GUEST_TIME, BootWatch, GuestTime
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence
+from hvgui.real_cluster.steps.readings.stopwatch import CLOCKS_DIFFER_MS, StepStopwatch
 from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult
-from hvgui.real_cluster.steps.stopwatch import CLOCKS_DIFFER_MS, StepStopwatch
 from hvgui.real_cluster.steps.unfinished_vms import may_have_left_vm, read_left_vm
 
 

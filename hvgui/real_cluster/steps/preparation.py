@@ -21,13 +21,13 @@ from hvgui.cluster.rules.knowledge.last_known import has_reading_missed, last_kn
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.real_cluster.following.live_cluster import LiveCluster
-from hvgui.real_cluster.steps.allowed import MAX_STEPS_AT_ONCE, restarted_vms
-from hvgui.real_cluster.steps.boot_watch import GuestTime
+from hvgui.real_cluster.steps.confirmation.allowed import MAX_STEPS_AT_ONCE, restarted_vms
+from hvgui.real_cluster.steps.confirmation.permission import loses_something
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.stale_requests import takes_change_back
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, is_sent_in_turn, kind_for
-from hvgui.real_cluster.steps.permission import loses_something
-from hvgui.real_cluster.steps.proposal import StepProposal
-from hvgui.real_cluster.steps.selected_vms import SelectedVms, why_not_start
-from hvgui.real_cluster.steps.stale_requests import takes_change_back
+from hvgui.real_cluster.steps.partners.selected_vms import SelectedVms, why_not_start
+from hvgui.real_cluster.steps.readings.boot_watch import GuestTime
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm

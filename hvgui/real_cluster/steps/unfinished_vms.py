@@ -11,7 +11,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import LeftVm, NewVmPart, RealStepKind, RealStepState, StepCause
 from hvgui.real_cluster.steps.kinds.creating import MissingPart, NewVmStep, list_missing_parts
 from hvgui.real_cluster.steps.kinds.importing import find_new_vm
-from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
 from hvgui.requests.core.request import Request
 
 _UNREAD_SETTINGS = "Polls don't show its boot order and Secure Boot, so check those in Hyper-V Manager."

@@ -7,7 +7,7 @@
 3. Import-VM copies the rest. Saved memory that isn't wanted is discarded, and the VM gets its role.
 4. It's connected last, after a person has generalized it if that was asked for.
 
-Runbooks and real steps check more before they begin: see `exchange/runbook/import_guards.py`.
+Runbooks and real steps check more before they begin: see `exchange/runbook/guards/import_guards.py`.
 """
 
 from __future__ import annotations

@@ -69,22 +69,27 @@ SUBJECTS = {
     "quorum": Subject(("cluster/rules/quorum.py", "cluster/rules/fault_domains.py"), ("tests/cluster/rules",)),
     "pool": Subject(("cluster/rules/storage/pool_health.py",), ("tests/cluster/rules",)),
     "runbook": Subject(
-        tuple(f"exchange/runbook/{name}.py" for name in ("guards", "request_guards", "vm_guards", "plan")),
-        ("tests/exchange/runbook/test_guard_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
+        tuple(
+            f"exchange/runbook/{name}.py"
+            for name in ("guards/common_guards", "guards/request_guards", "guards/vm_guards", "core/plan")
+        ),
+        ("tests/exchange/runbook/guards/test_guard_lines.py", "tests/exchange/runbook/core/test_plan_as_data.py"),
     ),
     "gate": Subject(
         tuple(
-            f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "stale_forecasts", "cautions")
+            f"real_cluster/steps/{name}.py"
+            for name in ("gate", "confirmation/allowed", "journal", "stale_forecasts", "confirmation/cautions")
         ),
         tuple(
-            f"tests/real_cluster/steps/test_{name}.py" for name in ("gate", "allowed", "rows", "news_before_sending")
+            f"tests/real_cluster/steps/{name}.py"
+            for name in ("test_gate", "confirmation/test_allowed", "kinds/test_rows", "test_news_before_sending")
         ),
         # Each test of the gate reads a cluster and makes a forecast.
         max_calls=10 * MAX_CALLS,
     ),
     "proposal": Subject(
-        ("real_cluster/steps/proposal.py",),
-        ("tests/real_cluster/steps/test_proposal.py", "tests/real_cluster/steps/test_gate.py"),
+        ("real_cluster/steps/confirmation/proposal.py",),
+        ("tests/real_cluster/steps/confirmation/test_proposal.py", "tests/real_cluster/steps/test_gate.py"),
         max_calls=10 * MAX_CALLS,
     ),
     "kinds": Subject(
@@ -93,16 +98,28 @@ SUBJECTS = {
             for name in ("kind", "migration", "drain_and_resume", "vm_step", "row_limits", "importing", "copying")
         ),
         tuple(
-            f"tests/real_cluster/steps/test_{name}.py"
-            for name in ("evidence", "allowed", "settling", "proposal", "gate", "rows", "copy")
+            f"tests/real_cluster/steps/{name}.py"
+            for name in (
+                "readings/test_evidence",
+                "confirmation/test_allowed",
+                "outcome/test_settling",
+                "confirmation/test_proposal",
+                "test_gate",
+                "kinds/test_rows",
+                "kinds/test_copy",
+            )
         ),
         max_calls=10 * MAX_CALLS,
     ),
     "settling": Subject(
-        ("real_cluster/steps/evidence.py", "real_cluster/steps/settling.py", "real_cluster/steps/step_process.py"),
         (
-            "tests/real_cluster/steps/test_evidence.py",
-            "tests/real_cluster/steps/test_settling.py",
+            "real_cluster/steps/readings/evidence.py",
+            "real_cluster/steps/outcome/settling.py",
+            "real_cluster/steps/step_process.py",
+        ),
+        (
+            "tests/real_cluster/steps/readings/test_evidence.py",
+            "tests/real_cluster/steps/outcome/test_settling.py",
             "tests/real_cluster/steps/test_step_process.py",
         ),
     ),

@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.change_summary import change_summary, changing_cmdlets, is_change
-from hvgui.exchange.runbook.plan import RunbookStep, code_of
+from hvgui.exchange.runbook.core.plan import RunbookStep, code_of
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.core.console import is_block
 from hvgui.requests.core.powershell import quoted

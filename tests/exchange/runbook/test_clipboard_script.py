@@ -15,9 +15,9 @@ from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.clipboard_script import copied_requests
-from hvgui.exchange.runbook.plan import code_of
-from hvgui.exchange.runbook.standalone import StandaloneSteps
-from hvgui.exchange.runbook.steps import step_of
+from hvgui.exchange.runbook.core.plan import code_of
+from hvgui.exchange.runbook.steps.request_steps import step_of
+from hvgui.exchange.runbook.steps.standalone import StandaloneSteps
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.console import is_block, statement_count, with_typable_literals

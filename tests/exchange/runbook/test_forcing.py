@@ -15,8 +15,8 @@ import hvgui
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.vm_settings import IntegrationService, StopAction
-from hvgui.exchange.runbook.plan import code_of
-from hvgui.exchange.runbook.standalone import StandaloneSteps
+from hvgui.exchange.runbook.core.plan import code_of
+from hvgui.exchange.runbook.steps.standalone import StandaloneSteps
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.failover.failover_policy import SetOwners

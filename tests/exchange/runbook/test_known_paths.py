@@ -22,8 +22,8 @@ from hvgui.exchange.imports.found_vms import ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.runbook.clipboard_script import copied_requests
-from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
-from hvgui.exchange.runbook.steps import step_of
+from hvgui.exchange.runbook.core.plan import RunbookStep, code_of, literals_and_comments
+from hvgui.exchange.runbook.steps.request_steps import step_of
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.file.legacy_paths import trust_imported_paths
 from hvgui.requests.catalogue import REQUEST_TYPES

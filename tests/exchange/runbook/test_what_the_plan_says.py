@@ -16,7 +16,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.reports.runbook_report import runbook_html
-from hvgui.exchange.runbook.plan import BY_HAND, Runbook
+from hvgui.exchange.runbook.core.plan import BY_HAND, Runbook
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, interruption_cell, interruption_sentences
 from hvgui.exchange.runbook.script import runbook_script
 from hvgui.requests.core.request import Request

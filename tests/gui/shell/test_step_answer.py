@@ -9,8 +9,8 @@ from hvgui.cluster.results.time_range import format_time_range
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward
 from hvgui.real_cluster.following.moment_lab import world_of_moment
-from hvgui.real_cluster.steps.difference.duration import add_durations
-from hvgui.real_cluster.steps.proposal import proposal_from_state
+from hvgui.real_cluster.steps.confirmation.difference.duration import add_durations
+from hvgui.real_cluster.steps.confirmation.proposal import proposal_from_state
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.settings import RenameVm

@@ -20,8 +20,8 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.outcome.step_list import unended_steps
 from hvgui.real_cluster.steps.senders import PracticeSender
-from hvgui.real_cluster.steps.step_list import unended_steps
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks, NewDisk

@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
 from hvgui.requests.difference.vm_values import ChangeSubject as Subject
 from tests.harness.real_cluster.vm_fields import NEVER_CHANGED_BY_A_STEP
 

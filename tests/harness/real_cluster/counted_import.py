@@ -11,7 +11,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
-from hvgui.real_cluster.steps.proposal import proposal_from_state
+from hvgui.real_cluster.steps.confirmation.proposal import proposal_from_state
 from hvgui.requests.vms.import_and_clone import ImportVm
 from tests.harness.powershell.mock_cluster import MockCluster
 from tests.harness.real_cluster.scripted_steps import RealStepScript

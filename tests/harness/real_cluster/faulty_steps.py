@@ -19,7 +19,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.step_records import RealStepState, RecheckState, SentStep, StepCause
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from hvgui.real_cluster.steps.step_list import carried_steps
+from hvgui.real_cluster.steps.outcome.step_list import carried_steps
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.real_cluster.carried_cluster import (
     CHECKPOINT_NAME,

@@ -9,7 +9,7 @@ from typing import Any
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.real_cluster.following.moment_lab import world_of_moment
-from hvgui.real_cluster.steps.proposal import StepProposal, proposal_from_state
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal, proposal_from_state
 from hvgui.requests.core.request import Request
 from tests.harness.inventories.one_host import host_record, server
 

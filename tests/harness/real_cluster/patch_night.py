@@ -9,8 +9,8 @@ from hvgui.cluster.records.past_nights import NightStep, PastStep
 from hvgui.cluster.results.watched_night import NightPlan, PlannedTurn, Turn, TurnPhase, WatchedNight
 from hvgui.real_cluster.practice.played_restarts import PlayedRestarts
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
-from hvgui.real_cluster.steps.accepted_obstacles import UnacceptedObstaclesError
-from hvgui.real_cluster.steps.night_guidance import Guidance, guidance_of
+from hvgui.real_cluster.steps.confirmation.accepted_obstacles import UnacceptedObstaclesError
+from hvgui.real_cluster.steps.night.night_guidance import Guidance, guidance_of
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.stepped_source import SteppedSource
 

@@ -26,7 +26,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.values.windows_paths import file_name_of
 from hvgui.real_cluster.following.stable_ids import with_ids_of
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
 from hvgui.real_cluster.steps.step_process import OnResult, ScriptEnd, ScriptResult, script_result
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request

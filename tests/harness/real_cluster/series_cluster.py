@@ -7,9 +7,9 @@ from pathlib import Path
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.exchange.recording.step_records import ScriptEnd
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
+from hvgui.real_cluster.steps.outcome.step_list import unended_steps
 from hvgui.real_cluster.steps.senders import translate_request
-from hvgui.real_cluster.steps.step_list import unended_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.storage_migration import MoveStorage
 from tests.harness.real_cluster.carried_cluster import CarriedCluster

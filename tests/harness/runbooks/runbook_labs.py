@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB
-from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.core.plan import Runbook
 from hvgui.exchange.runbook.script import runbook_script
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest

@@ -25,9 +25,9 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.core.plan import Runbook
 from hvgui.exchange.runbook.script import runbook_script
-from hvgui.exchange.runbook.steps import CHOSEN_BY_CLUSTER, DRAINED_BY_HAND
+from hvgui.exchange.runbook.steps.request_steps import CHOSEN_BY_CLUSTER, DRAINED_BY_HAND
 from hvgui.lab import health
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.capacity.options import apply_stages, capacity_options

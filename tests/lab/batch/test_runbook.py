@@ -25,11 +25,11 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.reports.runbook_report import runbook_files, runbook_html
-from hvgui.exchange.runbook.maintenance_steps import maintenance_steps
-from hvgui.exchange.runbook.plan import Runbook, StepForecast
+from hvgui.exchange.runbook.core.plan import Runbook, StepForecast
 from hvgui.exchange.runbook.script import MARK, runbook_script
-from hvgui.exchange.runbook.steps import step_of, with_forecast
-from hvgui.exchange.runbook.temporary_settings import SET_BACK_TITLE
+from hvgui.exchange.runbook.steps.maintenance_steps import maintenance_steps
+from hvgui.exchange.runbook.steps.request_steps import step_of, with_forecast
+from hvgui.exchange.runbook.steps.temporary_settings import SET_BACK_TITLE
 from hvgui.exchange.runbook.transcript import compare_transcript
 from hvgui.lab.batch.rehearsal import Rehearsal, rehearse
 from hvgui.lab.batch.runbook import replay_as_runbook, runbook_of, runbook_of_plan

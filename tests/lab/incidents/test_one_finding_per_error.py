@@ -25,7 +25,7 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.health.check import first_look
 from hvgui.lab.incidents.imported_logs import with_logged_faults
-from hvgui.real_cluster.steps.cautions import no_better_than_afterward
+from hvgui.real_cluster.steps.confirmation.cautions import no_better_than_afterward
 from hvgui.requests.findings.blind_spots import logged_errors_of
 from hvgui.requests.findings.request_warnings import warnings_on
 from hvgui.requests.health.risks import accept, reopen

@@ -11,7 +11,7 @@ from unittest import mock
 import pytest
 
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.real_cluster.steps.proposal import proposal_from_state
+from hvgui.real_cluster.steps.confirmation.proposal import proposal_from_state
 from tests.harness.inventories.kept_imports import read_once
 from tests.harness.kept_results import keep_results
 from tests.harness.real_cluster import carried_cluster

@@ -20,7 +20,7 @@ from hvgui.real_cluster.following.past_reader import PastReader
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.gate import ChangeGate
-from hvgui.real_cluster.steps.step_list import carried_steps, step_rows
+from hvgui.real_cluster.steps.outcome.step_list import carried_steps, step_rows
 from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode

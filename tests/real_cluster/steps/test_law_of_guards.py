@@ -12,13 +12,13 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
 from hvgui.exchange.recording.step_records import ScriptEnd
-from hvgui.exchange.runbook.standalone import StandaloneSteps
+from hvgui.exchange.runbook.steps.standalone import StandaloneSteps
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.practice.imperfect import UNREADABLE_VM
-from hvgui.real_cluster.steps.accepted_obstacles import UnacceptedObstaclesError
+from hvgui.real_cluster.steps.confirmation.accepted_obstacles import UnacceptedObstaclesError
 from hvgui.real_cluster.steps.step_process import script_result
 from hvgui.requests.core.powershell import TIMED
 from hvgui.requests.core.request_in_lab import RequestInLab

@@ -15,7 +15,7 @@ from hvgui.exchange.recording.step_records import RealStepState, ScriptEnd
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.trial import job_trial
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.allowed import objections
+from hvgui.real_cluster.steps.confirmation.allowed import objections
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage

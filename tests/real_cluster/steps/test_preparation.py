@@ -7,8 +7,8 @@ from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.results.rating import Rating
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.real_cluster.steps.confirmation.stale_requests import why_stale
 from hvgui.real_cluster.steps.kinds.row_texts import loss_by_apply
-from hvgui.real_cluster.steps.stale_requests import why_stale
 from hvgui.requests.difference.vm_values import ChangeSubject
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter

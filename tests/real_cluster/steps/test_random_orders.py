@@ -16,9 +16,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.gui.shell.following.step_answer import describe_proposal
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.allowed import objections, restarted_vms
+from hvgui.real_cluster.steps.confirmation.allowed import objections, restarted_vms
+from hvgui.real_cluster.steps.outcome.step_list import unended_steps
 from hvgui.real_cluster.steps.senders import translate_request
-from hvgui.real_cluster.steps.step_list import unended_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.network.adapters import SetAdapter

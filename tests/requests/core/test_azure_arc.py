@@ -10,7 +10,7 @@ from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.steps import step_of
+from hvgui.exchange.runbook.steps.request_steps import step_of
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.quick_migration import QuickMigrate

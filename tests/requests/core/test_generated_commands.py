@@ -21,9 +21,9 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.core.plan import Runbook
 from hvgui.exchange.runbook.script import runbook_script
-from hvgui.exchange.runbook.steps import step_of
+from hvgui.exchange.runbook.steps.request_steps import step_of
 from hvgui.requests.checks.disks.disk_plan import NewDisk, PassThroughDisk
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetOwners
 from hvgui.requests.failover.quorum import SetQuorum

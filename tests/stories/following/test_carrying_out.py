@@ -21,7 +21,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
-from hvgui.exchange.runbook.plan import code_of
+from hvgui.exchange.runbook.core.plan import code_of
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.status_line_jobs import StatusLineJobs
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
@@ -36,7 +36,7 @@ from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
-from hvgui.real_cluster.steps.permission import NOT_ALLOWED
+from hvgui.real_cluster.steps.confirmation.permission import NOT_ALLOWED
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.exchange.runbook.steps import NO_STEPS
+from hvgui.exchange.runbook.steps.request_steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, why_refused
 from hvgui.gui.model.futures import result_if_ready
 from hvgui.gui.style.translate import tr

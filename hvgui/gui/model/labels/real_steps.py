@@ -10,8 +10,8 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
 from hvgui.gui.style.translate import counted, tr
-from hvgui.real_cluster.steps.sequence import SequenceStatus
-from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
+from hvgui.real_cluster.steps.series.sequence import SequenceStatus
 
 _STATES = {
     RealStepState.RUNNING: ("Sent", Rating.IN_PROGRESS),

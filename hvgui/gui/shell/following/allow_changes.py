@@ -19,7 +19,7 @@ from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.forms.fields import check_box, text
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.real_cluster.steps.gate import ChangeGate
-from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

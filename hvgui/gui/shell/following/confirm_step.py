@@ -40,15 +40,15 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.accepted_obstacles import UnacceptedObstaclesError
-from hvgui.real_cluster.steps.allowed import is_sequence, restarted_vms, split_into_steps
-from hvgui.real_cluster.steps.boot_watch import GuestTime
-from hvgui.real_cluster.steps.cautions import VERDICT_AFTERWARD, before_a_step
+from hvgui.real_cluster.steps.confirmation.accepted_obstacles import UnacceptedObstaclesError
+from hvgui.real_cluster.steps.confirmation.allowed import is_sequence, restarted_vms, split_into_steps
+from hvgui.real_cluster.steps.confirmation.cautions import VERDICT_AFTERWARD, before_a_step
+from hvgui.real_cluster.steps.confirmation.permission import is_expected_to_lose
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
-from hvgui.real_cluster.steps.permission import is_expected_to_lose
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.readings.boot_watch import GuestTime
 from hvgui.real_cluster.steps.self_test.past_results import have_passed, withhold_failed_steps
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QCheckBox, QFrame, QScrollArea, QWidget
 
-from hvgui.exchange.runbook.guard import Obstacle
+from hvgui.exchange.runbook.core.guard import Obstacle
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.widgets.controls import discard, vbox, with_name
 

@@ -16,7 +16,7 @@ from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.real_cluster.steps.step_list import ExecutedStep
+    from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
 
 
 class SequenceRow(QFrame):

@@ -37,11 +37,15 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.uncertainty_note import without_wide_range
 from hvgui.lab.forecasts.answers.checkpoint_time import is_checkpoint_time_unknown, saves_vm_first
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
-from hvgui.real_cluster.steps.busy_storage import MEASURED_WAIT
-from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward, with_redundancy_as_warning
-from hvgui.real_cluster.steps.difference.duration import StepDuration, add_durations
-from hvgui.real_cluster.steps.file_places import format_freed
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.busy_storage import MEASURED_WAIT
+from hvgui.real_cluster.steps.confirmation.cautions import (
+    before_a_step,
+    no_better_than_afterward,
+    with_redundancy_as_warning,
+)
+from hvgui.real_cluster.steps.confirmation.difference.duration import StepDuration, add_durations
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
+from hvgui.real_cluster.steps.readings.file_places import format_freed
 from hvgui.requests.checks.vms.partner_checks import warning_of
 from hvgui.requests.core.problems import FORCED_SHUTDOWN, UNSAVED_WORK
 from hvgui.requests.core.request import vm_name

@@ -8,7 +8,7 @@ from PySide6.QtCore import QMimeData
 from PySide6.QtGui import QFontDatabase, QFontMetricsF, QResizeEvent
 from PySide6.QtWidgets import QPlainTextEdit, QSizePolicy, QWidget
 
-from hvgui.exchange.runbook.plan import code_of, wrapped
+from hvgui.exchange.runbook.core.plan import code_of, wrapped
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
 

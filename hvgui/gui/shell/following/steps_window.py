@@ -26,7 +26,7 @@ from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.steps.step_list import ExecutedStep, step_rows, steps_of_recording
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep, step_rows, steps_of_recording
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

@@ -12,9 +12,9 @@ from hvgui.cluster.rules.storage.pool_health import drive_warning
 from hvgui.cluster.rules.versions import platform_product, platform_title
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
-from hvgui.exchange.runbook import guards
-from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, with_unique_parameters
-from hvgui.exchange.runbook.preflight import preflight_guards
+from hvgui.exchange.runbook.core.plan import FinalNode, Runbook, RunbookStep, with_unique_parameters
+from hvgui.exchange.runbook.guards import common_guards
+from hvgui.exchange.runbook.guards.preflight import preflight_guards
 from hvgui.lab.batch.runbook_making.replay import RunbookReplay
 from hvgui.requests.checks.storage.pool_checks import heals_by_itself
 from hvgui.requests.core.powershell import is_2012, is_2016, quoted
@@ -29,7 +29,7 @@ def assembled_runbook(
     states |= dict.fromkeys(replay.failed_nodes, NodeState.UP)
     final_guards = list(_final_guards(cluster, replay.stopped(), states))
     if replay.nodes.lacks_witness:
-        witness_guard = guards.has_witness(cluster)
+        witness_guard = common_guards.has_witness(cluster)
         final_guards = [line for line in final_guards if line != witness_guard]
     return Runbook(
         title=cluster.name,
@@ -75,10 +75,10 @@ def _final_guards(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[Nod
         names = [quoted(node.name) for node in members if states[node.id] is state]
         if names:
             yield f"Assert-Node {', '.join(names)} {windows_state}"
-    yield from guards.is_healthy(cluster, stopped)
+    yield from common_guards.is_healthy(cluster, stopped)
     has_healing_pool = cluster.pool.exists and heals_by_itself(cluster)
     if has_healing_pool and all(states[node] is NodeState.UP for node in cluster.pool.nodes):
-        yield from guards.pool_is_repaired(cluster)
+        yield from common_guards.pool_is_repaired(cluster)
 
 
 def _final_node(cluster: Cluster, node: Node, real: NodeState) -> FinalNode:

@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook.plan import Interruption, InterruptionKind, RunbookStep
+from hvgui.exchange.runbook.core.plan import Interruption, InterruptionKind, RunbookStep
 from hvgui.requests.core.request import Request
 
 

@@ -29,8 +29,8 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.exchange.runbook.maintenance_steps import DRAIN, TIMED_PARTS
-from hvgui.exchange.runbook.plan import RunbookStep, StepForecast
+from hvgui.exchange.runbook.core.plan import RunbookStep, StepForecast
+from hvgui.exchange.runbook.steps.maintenance_steps import DRAIN, TIMED_PARTS
 from hvgui.requests.checks.disks.merging import is_merge_unread, merged_chains
 from hvgui.requests.core.request import node_name, vm_name
 

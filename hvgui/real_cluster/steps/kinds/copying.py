@@ -19,11 +19,11 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepGoal
-from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
-from hvgui.exchange.runbook.space_guards import peak_bytes_by_place
-from hvgui.real_cluster.steps.evidence import GoalInReading
+from hvgui.exchange.runbook.core.plan import RunbookStep, code_of, literals_and_comments
+from hvgui.exchange.runbook.guards.space_guards import peak_bytes_by_place
 from hvgui.real_cluster.steps.kinds.importing import KindOfNewVmStep, imported_settings
 from hvgui.real_cluster.steps.kinds.kind import StepTrial, only_as_runbook
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading
 from hvgui.requests.checks.vms.import_checks import is_by_hand
 from hvgui.requests.core.powershell import TIMED
 from hvgui.requests.core.problems import Problem

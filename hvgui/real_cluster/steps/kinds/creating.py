@@ -28,10 +28,10 @@ from hvgui.exchange.recording.step_records import (
     StepGoal,
     memory_values,
 )
-from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
+from hvgui.exchange.runbook.core.plan import RunbookStep
 from hvgui.real_cluster.steps.kinds.importing import KindOfNewVmStep, find_new_vm
 from hvgui.real_cluster.steps.kinds.kind import StepTrial, only_as_runbook
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable

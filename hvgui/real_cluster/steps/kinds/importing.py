@@ -14,10 +14,10 @@ from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.windows_paths import is_below, is_on_share, parent_folder
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
-from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.real_cluster.steps.evidence import ON_THE_WAY, GoalInReading, StepEvidence
+from hvgui.exchange.runbook.core.plan import RunbookStep
 from hvgui.real_cluster.steps.kinds.kind import KindOfStep, R, StepQuestion, only_as_runbook
-from hvgui.real_cluster.steps.script_commands import losing_commands
+from hvgui.real_cluster.steps.kinds.script_commands import losing_commands
+from hvgui.real_cluster.steps.readings.evidence import ON_THE_WAY, GoalInReading, StepEvidence
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.vms.export_copies import DISCARDS_COPIES
 from hvgui.requests.vms.import_and_clone import ImportVm

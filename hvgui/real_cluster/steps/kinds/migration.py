@@ -13,8 +13,8 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
 from hvgui.real_cluster.following.last_known_values import is_up
-from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepTrial, only_as_runbook
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 

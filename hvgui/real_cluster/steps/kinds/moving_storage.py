@@ -24,13 +24,13 @@ from hvgui.exchange.recording.step_records import (
     StepCause,
     StepGoal,
 )
-from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.exchange.runbook.role_refresh import REFRESH
+from hvgui.exchange.runbook.core.plan import RunbookStep
+from hvgui.exchange.runbook.steps.role_refresh import REFRESH
 from hvgui.real_cluster.following.last_known_values import is_up
-from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
-from hvgui.real_cluster.steps.file_places import find_places, intended_places
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepTrial, only_as_runbook
 from hvgui.real_cluster.steps.kinds.row_limits import backup_limits
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence, reached_if
+from hvgui.real_cluster.steps.readings.file_places import find_places, intended_places
 from hvgui.requests.checks.vms.incoming_vm import USUAL_DISK_FOLDER
 from hvgui.requests.core.powershell import quoted, stop_if
 from hvgui.requests.core.problems import Problem

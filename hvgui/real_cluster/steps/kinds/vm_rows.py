@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind
-from hvgui.exchange.runbook.role_refresh import REFRESH
+from hvgui.exchange.runbook.steps.role_refresh import REFRESH
 from hvgui.real_cluster.steps.kinds import row_limits, row_texts
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
 from hvgui.real_cluster.steps.kinds.vm_step import StepRow

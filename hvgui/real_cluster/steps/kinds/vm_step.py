@@ -29,13 +29,13 @@ from hvgui.exchange.recording.step_records import (
     StepFact,
     StepGoal,
 )
-from hvgui.exchange.runbook.plan import RunbookStep
+from hvgui.exchange.runbook.core.plan import RunbookStep
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepQuestion, StepTrial
 from hvgui.real_cluster.steps.kinds.row_limits import losing_limits
-from hvgui.real_cluster.steps.script_commands import changing_commands
-from hvgui.real_cluster.steps.vm_facts import (
+from hvgui.real_cluster.steps.kinds.script_commands import changing_commands
+from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence, reached_if
+from hvgui.real_cluster.steps.readings.vm_facts import (
     RESTARTED,
     SAME_START_MS,
     compare_settings,

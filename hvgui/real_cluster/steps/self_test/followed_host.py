@@ -20,12 +20,12 @@ from hvgui.exchange.recording.source import ReadingSource
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.source import PowerShellSource
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
 from hvgui.real_cluster.steps.gate import ChangeGate
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.outcome.settling import ANSWER_AGE_MS
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
 from hvgui.real_cluster.steps.self_test.own_vms import THIS_COMPUTER, OwnVms, SelfTestError
 from hvgui.real_cluster.steps.senders import PowerShellSender, StepSender
-from hvgui.real_cluster.steps.settling import ANSWER_AGE_MS
-from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult
 from hvgui.requests.core.request import Request
 

@@ -8,10 +8,12 @@ from typing import NamedTuple
 
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.exchange.recording.step_records import StepCause
-from hvgui.exchange.runbook.plan import code_of
+from hvgui.exchange.runbook.core.plan import code_of
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.allowed import objections
-from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.allowed import objections
+from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
+from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
+from hvgui.real_cluster.steps.readings.vm_facts import SAME_START_MS
 from hvgui.real_cluster.steps.self_test.comparison import (
     Difference,
     Values,
@@ -26,8 +28,6 @@ from hvgui.real_cluster.steps.self_test.own_vms import OwnVms, SelfTestError, Vm
 from hvgui.real_cluster.steps.self_test.planned_steps import SelfTestStep, Trace
 from hvgui.real_cluster.steps.self_test.report import LEFT_OUT, StepOutcome, StepResult
 from hvgui.real_cluster.steps.self_test.wording import THE_SAME, describe_differences, describe_values
-from hvgui.real_cluster.steps.step_list import ExecutedStep
-from hvgui.real_cluster.steps.vm_facts import SAME_START_MS
 
 _FAILURES = {
     StepCause.ERROR: "Windows reported an error",

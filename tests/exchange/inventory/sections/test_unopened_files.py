@@ -14,7 +14,7 @@ from hvgui.cluster.rules.knowledge.gaps import gap_remedy, open_gaps
 from hvgui.cluster.values.error_table import ERROR_TABLE
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.real_cluster.steps.repeated_checks import repeat_checks
+from hvgui.real_cluster.steps.outcome.repeated_checks import repeat_checks
 from hvgui.requests.findings.vm_files import damaged_chain
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.vms.create_and_delete import DeleteVm

@@ -17,7 +17,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.trial import without_job
 from hvgui.lab.what_if.failure_preview import preview_failure
-from hvgui.real_cluster.steps.cautions import with_redundancy_as_warning
+from hvgui.real_cluster.steps.confirmation.cautions import with_redundancy_as_warning
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.core.problems import UNSAVED_WORK, Severity
 from hvgui.requests.migration.live_migration import LiveMigrate

@@ -14,8 +14,8 @@ from hvgui.cluster.records.storage import DiskKind, NodeDrive
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.exchange.runbook.steps import step_of
-from hvgui.real_cluster.steps.allowed import objections
+from hvgui.exchange.runbook.steps.request_steps import step_of
+from hvgui.real_cluster.steps.confirmation.allowed import objections
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.checks.storage.folder_checks import FOLDER_NOT_KNOWN
 from hvgui.requests.core.request import Request

@@ -20,7 +20,7 @@ from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.lab.health.check import check_health
-from hvgui.real_cluster.steps.cautions import with_redundancy_as_warning
+from hvgui.real_cluster.steps.confirmation.cautions import with_redundancy_as_warning
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.answers.every_place import drawn_inventory, lab_of
 from tests.harness.inventories.harbor_mornings import MORNINGS, inventory_file

@@ -16,7 +16,7 @@ from hvgui.cluster.results.maintenance_plan import (
     MaintenanceForecast,
     NightFinding,
 )
-from hvgui.exchange.runbook.steps import NO_STEPS
+from hvgui.exchange.runbook.steps.request_steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal, why_refused
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import counted, tr

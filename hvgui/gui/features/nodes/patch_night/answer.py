@@ -16,7 +16,7 @@ from hvgui.cluster.results.watched_night_text import (
 from hvgui.cluster.results.watched_night_times import MomentOf, outlook_of
 from hvgui.exchange.reports.watched_night_report import record_remarks
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.night_guidance import Instruction
+from hvgui.real_cluster.steps.night.night_guidance import Instruction
 
 _CODE = "patch-night"
 

@@ -12,7 +12,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, show_first, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.real_cluster.following.night.conditions import Condition, ConditionState
-from hvgui.real_cluster.steps.night_guidance import ConditionList
+from hvgui.real_cluster.steps.night.night_guidance import ConditionList
 
 _SIGNS: dict[ConditionState, tuple[Tone, str, str]] = {
     ConditionState.MET: (Rating.GOOD, "circle-check", "Met"),

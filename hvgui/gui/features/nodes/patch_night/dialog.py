@@ -39,7 +39,7 @@ from hvgui.real_cluster.following.night.look import NightLook
 from hvgui.real_cluster.following.night.watch import NightWatch
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import PracticeSource
-from hvgui.real_cluster.steps.night_guidance import Guidance, OfferedStep, guidance_of
+from hvgui.real_cluster.steps.night.night_guidance import Guidance, OfferedStep, guidance_of
 from hvgui.real_cluster.steps.senders import signed_in_user
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.nodes.pause_and_drain import DrainNode

@@ -15,7 +15,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, push_button, spring, with_name
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.real_cluster.following.night.conditions import Condition, ConditionState
-from hvgui.real_cluster.steps.night_guidance import ConditionList, Guidance
+from hvgui.real_cluster.steps.night.night_guidance import ConditionList, Guidance
 
 _INDENT = 24
 

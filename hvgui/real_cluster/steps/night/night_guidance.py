@@ -1,0 +1,170 @@
+"""What to do next in a patch night: one instruction, its conditions, and the step that may be confirmed."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.watched_night import Turn, TurnPhase
+from hvgui.cluster.results.watched_night_text import clock_time, updates_phrase
+from hvgui.real_cluster.following.night.alarms import why_late
+from hvgui.real_cluster.following.night.conditions import (
+    Condition,
+    ConditionState,
+    restart_conditions,
+    return_conditions,
+    unmet_sentences,
+)
+from hvgui.real_cluster.following.night.look import NightLook
+from hvgui.real_cluster.steps.night.night_conditions import drain_conditions, why_repair_is_awaited
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+
+
+class ConditionList(NamedTuple):
+    """The conditions of one step."""
+
+    heading: str
+    conditions: list[Condition]
+
+
+class OfferedStep(NamedTuple):
+    """The step of the night's one button."""
+
+    node: str
+    request: DrainNode | ResumeNode
+    why_not: str = ""
+
+
+class Instruction(NamedTuple):
+    """What the administrator should do or wait for."""
+
+    sentence: str
+    reason: str = ""
+    rating: Rating = Rating.IN_PROGRESS
+    asks_for_restart: bool = False
+
+
+class Guidance(NamedTuple):
+    """All that a night in progress shows beside its chart."""
+
+    instruction: Instruction
+    of_present: ConditionList | None = None
+    of_next: ConditionList | None = None
+    step: OfferedStep | None = None
+
+
+def guidance_of(look: NightLook) -> Guidance:
+    """Return what to do at the last poll."""
+    turn = look.night.present
+    of_next = drain = None
+    if coming := look.night.coming:
+        name = coming[0].node
+        of_next = ConditionList(f"Before {name} is drained", drain_conditions(look, name))
+        if (node := look.node(name)) is not None:
+            drain = OfferedStep(name, DrainNode(node.id), _first_obstacle(of_next.conditions))
+    if turn is not None and turn.is_out:
+        instruction, of_present = _while_out(look, turn)
+        guidance = Guidance(instruction, of_present, of_next, _resume(look, turn))
+    elif turn is not None:
+        guidance = Guidance(_after_resume(look, turn), None, of_next, drain)
+    elif of_next is not None:
+        guidance = Guidance(_before_drain(coming[0], of_next.conditions), None, of_next, drain)
+    else:
+        guidance = Guidance(Instruction("Wait for the storage repair", why_repair_is_awaited(look)))
+    if not look.reading.cluster_answers:
+        return _without_connection(guidance)
+    if turn is not None and (late := why_late(look.night, turn, look.now_ms)):
+        return guidance._replace(instruction=guidance.instruction._replace(reason=late, rating=Rating.WARNING))
+    return guidance
+
+
+def _first_obstacle(conditions: list[Condition]) -> str:
+    return next((condition.why_not for condition in conditions if condition.state is ConditionState.AWAITED), "")
+
+
+def _resume(look: NightLook, turn: Turn) -> OfferedStep | None:
+    node = look.node(turn.node)
+    if node is None:
+        return None
+    why_not = "" if node.state is NodeState.PAUSED else f"Can't resume {node.name} because it is {node.state_text}."
+    return OfferedStep(node.name, ResumeNode(node.id, failback=look.night.plan.moves_back), why_not)
+
+
+def _without_connection(guidance: Guidance) -> Guidance:
+    """The last known states meet no condition."""
+    reason = "hvgui keeps trying, and then finds where the night stands. Restart no node meanwhile."
+    step = guidance.step and guidance.step._replace(why_not="Nothing is sent while the cluster doesn't answer.")
+    return Guidance(Instruction("The cluster doesn't answer", reason, Rating.WARNING), step=step)
+
+
+def _before_drain(turn: Turn, conditions: list[Condition]) -> Instruction:
+    if obstacle := _first_obstacle(conditions):
+        return Instruction(f"Wait before you drain {turn.node}", obstacle)
+    if warnings := unmet_sentences(conditions):
+        return Instruction(f"Drain {turn.node}", warnings[0], Rating.WARNING)
+    if turn.idle_drains_ms:
+        return Instruction(f"Drain {turn.node} again", "It was resumed without a restart or an update.")
+    return Instruction(f"Drain {turn.node}")
+
+
+def _while_out(look: NightLook, turn: Turn) -> tuple[Instruction, ConditionList]:
+    name = turn.node
+    to_restart = ConditionList(f"Before {name} restarts", restart_conditions(look, turn))
+    why_not_restart = unmet_sentences(to_restart.conditions)
+    if turn.phase is TurnPhase.DRAINING:
+        return _while_draining(look, turn, why_not_restart), to_restart
+    conditions = return_conditions(look, turn)
+    to_return = ConditionList(f"Before {name} returns", [*_was_ready(look, turn), *conditions])
+    if look.polled(name).state is not NodeState.PAUSED or (turn.is_restarting and not look.answers(name)):
+        since = "" if turn.left_ms is None else f"It left the cluster at {clock_time(look.moment, turn.left_ms)}."
+        return Instruction(f"Wait until {name} is back", since), to_return
+    is_pending = any(condition.asks_for_restart for condition in conditions)
+    if turn.phase is TurnPhase.CHECKING and not is_pending:
+        return _before_resume(turn, conditions), to_return
+    if why_not_restart:
+        return Instruction(f"Don't restart {name} yet", why_not_restart[0]), to_restart
+    return _for_restart(look, turn, is_pending=is_pending), to_return
+
+
+def _for_restart(look: NightLook, turn: Turn, *, is_pending: bool) -> Instruction:
+    name = turn.node
+    if is_pending:
+        sentence = f"Restart {name} again" if turn.restarts else f"Restart {name}"
+        return Instruction(sentence, "A restart is pending.", asks_for_restart=True)
+    if turn.is_restarting:
+        # It may just have restarted, and its boot is only read a moment later.
+        return Instruction(f"{name} is back", f"It isn't known yet whether {name} has restarted.")
+    reason = f"It was drained at {clock_time(look.moment, turn.drained_ms or 0)}."
+    return Instruction(f"Update and restart {name}", reason, asks_for_restart=True)
+
+
+def _before_resume(turn: Turn, conditions: list[Condition]) -> Instruction:
+    if obstacle := _first_obstacle(conditions):
+        return Instruction(f"Wait before you resume {turn.node}", obstacle)
+    if warnings := unmet_sentences(conditions):
+        return Instruction(f"Check {turn.node} before you resume it", warnings[0], Rating.WARNING)
+    return Instruction(f"Resume {turn.node}", f"It has {updates_phrase(turn)}.")
+
+
+def _while_draining(look: NightLook, turn: Turn, why_not_restart: tuple[str, ...]) -> Instruction:
+    if look.polled(turn.node).drain is DrainState.IN_PROGRESS:
+        return Instruction(f"{turn.node} is being drained", "Don't restart it yet.")
+    reason = " ".join((*why_not_restart[:1], "Move or shut down what is left, or resume the node."))
+    return Instruction(f"{turn.node} is paused, but not drained", reason, Rating.WARNING)
+
+
+def _was_ready(look: NightLook, turn: Turn) -> list[Condition]:
+    if turn.ready_ms is None:
+        return []
+    return [Condition("It was ready to restart", ConditionState.MET, clock_time(look.moment, turn.ready_ms))]
+
+
+def _after_resume(look: NightLook, turn: Turn) -> Instruction:
+    if turn.phase is TurnPhase.RETURNING:
+        return Instruction(
+            f"VMs are moving back to {turn.node}" if look.night.plan.moves_back else f"{turn.node} is back"
+        )
+    if look.awaits_repair:
+        return Instruction("Wait for the storage repair", why_repair_is_awaited(look))
+    return Instruction(f"{turn.node} is being read", "That shows its updates, and whether a restart is pending.")

@@ -1,0 +1,1 @@
+"""How a step that was sent has ended, and why it has failed. Begin with `settling.py`."""
