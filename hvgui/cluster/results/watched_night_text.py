@@ -91,9 +91,20 @@ def ending_sentence(night: WatchedNight, moment: MomentOf) -> str:
     return f"The patch night ended at {clock_time(moment, end_ms)}{overrun}, and {count_clause(night)}."
 
 
+def doubts_about(night: WatchedNight, turn: Turn) -> tuple[str, ...]:
+    """Return sentences on what is amiss with a node, also if only the other nodes' updates show it."""
+    if turn.new_updates is None:
+        return turn.doubts
+    of_night = {update for other in night.turns for update in other.new_updates or ()}
+    missing = sorted(of_night.difference(turn.updates_before or (), turn.new_updates))
+    if not missing:
+        return turn.doubts
+    return (*turn.doubts, f"{turn.node} lacks {list_names(missing)}, which another node got in this night.")
+
+
 def loose_ends(night: WatchedNight) -> list[str]:
     """Return sentences on what somebody should look at after a night."""
-    sentences = [doubt for turn in night.turns for doubt in turn.doubts]
+    sentences = [doubt for turn in night.turns for doubt in doubts_about(night, turn)]
     if night.end is not None and (out := [turn.node for turn in night.turns if turn.is_out]):
         sentences.append(f"{list_names(out)} hadn't been resumed when the night ended.")
     if stayed := [name for turn in night.turns for name in turn.stayed_behind]:

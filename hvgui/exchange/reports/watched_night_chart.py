@@ -8,7 +8,13 @@ from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.results.watched_night import Turn, WatchedNight
-from hvgui.cluster.results.watched_night_text import clock_time, minutes_between, state_clause, updates_phrase
+from hvgui.cluster.results.watched_night_text import (
+    clock_time,
+    doubts_about,
+    minutes_between,
+    state_clause,
+    updates_phrase,
+)
 from hvgui.cluster.results.watched_night_times import (
     STEP_ORDER,
     MomentOf,
@@ -141,7 +147,7 @@ class _ChartBuilder(ChartDrawing):
         size = round(0.75 * self._line)
         color: Tone = Rating.IN_PROGRESS if turn.is_in_progress else Ink.MUTED
         if turn.done_ms is not None:
-            color = Rating.WARNING if turn.doubts else Rating.GOOD
+            color = Rating.WARNING if doubts_about(self._night, turn) else Rating.GOOD
         self._marks.append(ChartBox(2, y - size / 2, size, size, color if turn.is_in_progress else "", color, size / 2))
         if turn.done_ms is not None:
             check = [

@@ -118,7 +118,7 @@ def _list_titles(layout: Layout, depth: int = 0) -> Iterator[str]:
 _LISTS = {title for layout in MENU_BAR.values() for title in _list_titles(layout)}
 _BUTTONS = {
     *("Save example files...", "Save report...", "Compare with transcript...", "Findings...", "Add files..."),
-    *("Begin the night...", "Drain HV01...", "Resume HV01..."),
+    "Begin the night...",
     *(
         "Accept this risk...",
         "Runbook...",

@@ -12,6 +12,7 @@ from PySide6.QtWidgets import (
     QAbstractSpinBox,
     QApplication,
     QComboBox,
+    QDateTimeEdit,
     QDialog,
     QHeaderView,
     QLineEdit,
@@ -160,6 +161,8 @@ def missed_by_tab(dialog: QDialog) -> list[str]:
     reached: list[QWidget] = []
     for _ in range(_MAX_TAB_STOPS):
         QTest.keyClick(dialog.focusWidget() or dialog, Qt.Key.Key_Tab)
+        if isinstance(dialog.focusWidget(), QDateTimeEdit) and reached[-1:] == [dialog.focusWidget()]:
+            continue  # Tab has gone from its hours to its minutes.
         if dialog.focusWidget() in reached:
             break
         reached.append(dialog.focusWidget())

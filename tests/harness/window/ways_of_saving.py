@@ -10,6 +10,7 @@ import pytest
 from PySide6.QtWidgets import QFileDialog
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.results.watched_night import WatchedNight
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.capacity.page import CapacityPage
 from hvgui.gui.features.health.validation_panel import ValidationPanel
@@ -18,6 +19,7 @@ from hvgui.gui.features.history.event_log import EventPane
 from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
 from hvgui.gui.features.new_lab.import_cluster import ClusterReading, ReadClusterPage
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
+from hvgui.gui.features.nodes.patch_night.dialog import NightDialog
 from hvgui.gui.features.storage.vhd_dialogs import EditDiskPage, NewDiskPage
 from hvgui.gui.graphs.exporting.graph_menu import save_and_report
 from hvgui.gui.model.objects import Kind, Ref
@@ -35,6 +37,7 @@ from hvgui.requests.vms.settings import SetNotes
 from tests.harness.files.ways_of_writing import DISK_BYTES, OLD_RECORDING, Readers, Replaces, Source, Way, create_base
 from tests.harness.real_cluster.checked_cluster import CheckedCluster
 from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.patch_night import made_up_plan
 from tests.harness.window.user_actions import run_command, select_object, trigger, visible_page, visible_widget
 
 
@@ -183,6 +186,16 @@ def _steps(source: WindowSource, path: Path) -> None:
     window.close()
 
 
+def _night(source: WindowSource, path: Path) -> None:
+    session = source.followed.session
+    names = [node.name for node in source.lab.nodes]
+    night = WatchedNight.of(made_up_plan(names, source.followed.simulated.now_ms))
+    dialog = NightDialog(source.followed.window.context, session, night)
+    dialog.open()
+    dialog.save_report(str(path))
+    dialog.close_at_once()
+
+
 def _followed_events(source: WindowSource, path: Path) -> None:
     window = source.followed.window
     EventPane(window.context.bridge, window).export_to(str(path))
@@ -282,6 +295,9 @@ WINDOW_WAYS = {
         "widgets/validation_work.py:_validated",
     ),
     "plan": _way("a.html", _plan, "features/nodes/maintenance/files.py:PlanFiles._write_report"),
+    "patch night": _way(
+        "a.html", _night, "features/nodes/patch_night/dialog.py:NightDialog.save_report", readers=Readers.OWNER
+    ),
     "incidents": _way("a.html", _incidents, "features/history/incidents/report.py:ask_report_file"),
     "list": _way("a.csv", _list, "shell/menus/window_commands.py:_export_list"),
     "events": _way("a.csv", _events, "features/history/event_log.py:EventPane.export_to"),

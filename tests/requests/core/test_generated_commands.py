@@ -156,7 +156,8 @@ def test_a_runbook_of_every_request_binds(profile: str) -> None:
     check_powershell(text, profile)
     assert unqualified_cmdlets(text) == set()
     assert part not in code(text)
-    assert all(name in one for one in literals(text) if part in one and "?" not in one)
+    as_compared = " ".join(name.split())  # The guard on notes disregards line breaks.
+    assert all(name in one or one == as_compared for one in literals(text) if part in one and "?" not in one)
 
 
 @pytest.mark.parametrize(

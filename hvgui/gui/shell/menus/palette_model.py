@@ -561,7 +561,9 @@ def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | Non
         if entry.page is not None or entry.is_missing:
             return None
         return ((0, readiness, 0), entry)
-    close = closeness(wanted, entry.name, entry.title)
+    # `vm pause` names the menu as everybody does, so no word of it is dropped.
+    short_title = entry.title.replace(f"{tr('Virtual machine')}:", "VM:", 1)
+    close = min(closeness(wanted, entry.name, title) for title in {entry.title, short_title})
     rating = score(wanted, entry.title)
     other = matching_cmdlet(wanted, cmdlets_of(entry.key))
     if other is None and len(wanted.strip()) >= _MIN_LETTERS:

@@ -34,6 +34,8 @@ class OfferedStep(NamedTuple):
     node: str
     request: DrainNode | ResumeNode
     why_not: str = ""
+    is_due: bool = True
+    """A resume is offered all the time, but is only due when nothing is left to wait for."""
 
 
 class Instruction(NamedTuple):
@@ -88,7 +90,8 @@ def _resume(look: NightLook, turn: Turn) -> OfferedStep | None:
     if node is None:
         return None
     why_not = "" if node.state is NodeState.PAUSED else f"Can't resume {node.name} because it is {node.state_text}."
-    return OfferedStep(node.name, ResumeNode(node.id, failback=look.night.plan.moves_back), why_not)
+    is_due = turn.phase is TurnPhase.CHECKING and not _first_obstacle(return_conditions(look, turn))
+    return OfferedStep(node.name, ResumeNode(node.id, failback=look.night.plan.moves_back), why_not, is_due)
 
 
 def _without_connection(guidance: Guidance) -> Guidance:

@@ -95,12 +95,12 @@ function Get-VMHardDiskDrive($VM) {
 function Get-VHD($Path, $ComputerName) {
     foreach ($wanted in $Path) {
         if ('\\files\a[1].vhdx' -like $wanted) { New-Answer @{ Path = '\\files\a[1].vhdx'; Size = 1GB } }
-        if ('C:\b[1].vhdx' -eq $wanted) { New-Answer @{ Path = $wanted; Size = 2GB } }
+        if ('C:\b[1].vhdx' -like $wanted) { New-Answer @{ Path = 'C:\b[1].vhdx'; Size = 2GB } }
     }
 }
 """
 
 
-def test_brackets_are_escaped_in_a_path_on_a_share_and_only_there(tmp_path: Path) -> None:
+def test_disk_with_brackets_is_found_although_paths_are_patterns(tmp_path: Path) -> None:
     inventory = collect(tmp_path, f". '{MOCKS}'; {BRACKETS}")
     assert [drive.get("Size") for drive in inventory["vms"][0]["HardDrives"]] == [2**30, 2**31]

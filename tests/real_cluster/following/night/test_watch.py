@@ -14,7 +14,7 @@ from hvgui.cluster.records.gaps import UpdateRun
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.watched_night import TurnPhase
-from hvgui.cluster.results.watched_night_text import standing_sentence
+from hvgui.cluster.results.watched_night_text import loose_ends, standing_sentence
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.reports.watched_night_report import watched_night_report
 from hvgui.lab.daily.morning import morning_of
@@ -66,12 +66,14 @@ def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> N
     assert states(cluster.guidance.of_present)["No restart is pending"] is ConditionState.LATER
     with pytest.raises(LabError, match="in the patch night"):
         cluster.prepare(DrainNode(1))
+    assert not cluster.guidance.step.is_due
     early = cluster.prepare(cluster.guidance.step.request)
     assert f"{first} hasn't restarted." in [remark.text for remark in early.news]
 
     cluster.restarts.begin(first)
     cluster.until_it_says(f"Resume {first}")
     assert all(condition.is_met for condition in cluster.guidance.of_present.conditions)
+    assert cluster.guidance.step.is_due
     assert not any(remark.rating.is_trouble for remark in cluster.confirm().news)
     cluster.until_it_says(f"Drain {second}")
     turn = cluster.turn(0)
@@ -112,6 +114,17 @@ def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -
     cluster.until_phase(0, TurnPhase.DONE)
     assert cluster.turn(0).doubts == cluster.night.decisions[-1].warnings == (f"A restart is pending on {name}.",)
     assert cluster.turn(0).new_updates == ()
+
+
+def test_node_without_the_updates_of_the_others_is_a_loose_end(begin: Begin) -> None:
+    cluster = begin()
+    name = cluster.names[1]
+    cluster.patch(0)
+    assert loose_ends(cluster.night) == []
+    cluster.drain(1)
+    cluster.decide(lambda watch: watch.waive_restart(name, "ann"))
+    cluster.until_it_says(f"Resume {name}")
+    assert loose_ends(cluster.night) == [f"{name} lacks KB9000001 and KB9000002, which another node got in this night."]
 
 
 def test_night_is_found_again_with_its_vms_after_an_unseen_restart(begin: Begin) -> None:

@@ -18,6 +18,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, progress_bar
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import error_sentence
+from hvgui.lab.maintenance.choices import window_of
 from hvgui.lab.maintenance.night_harm import judge_plan
 from hvgui.lab.maintenance.night_to_watch import choices_from_now, chores_of, plan_to_watch, why_only_as_runbook
 from hvgui.lab.messages.errors import LabError
@@ -62,6 +63,7 @@ class BeginNight(QuestionDialog):
         super().__init__(parent, sentence, name="begin night", verb=tr("Begin the night"), note=tr(_ABOUT))
         self._bridge = bridge
         self._session = session
+        _, self._planned_end_ns = window_of(choices)
         self._shown: MaintenanceForecast | None = None
         self._is_beginning = False
         self._progress = progress_bar(self)
@@ -98,7 +100,7 @@ class BeginNight(QuestionDialog):
 
     def _show_forecast(self, forecast: MaintenanceForecast, cluster: Cluster) -> None:
         self._shown = forecast
-        window = tr("The window ends at {time}.", time=format_time_of_day(forecast.end_ns))
+        window = self._window_sentence(forecast, cluster)
         rating = judge_plan(forecast, cluster).rating
         self.answer.show_brief(replace(Brief(forecast.verdict, rating), outcome=window))
         self._show_chores(forecast.choices, cluster)
@@ -108,6 +110,13 @@ class BeginNight(QuestionDialog):
         self.buttons.offer(
             tr("Begin the night"), is_enabled=is_possible, why_not=why_not, is_harmful=rating is Rating.BAD
         )
+
+    def _window_sentence(self, forecast: MaintenanceForecast, cluster: Cluster) -> str:
+        if forecast.end_ns == self._planned_end_ns:
+            return tr("The window ends at {time}.", time=format_time_of_day(forecast.end_ns))
+        end = cluster.calendar.weekday_and_time(forecast.end_ns)
+        planned_end = cluster.calendar.weekday_and_time(self._planned_end_ns)
+        return tr("The window moves to now, and ends on {end} instead of {planned}.", end=end, planned=planned_end)
 
     def _show_refusal(self, answer: Future[MaintenanceForecast] | Future[None]) -> None:
         error = LabError(tr("Planning was canceled.")) if answer.cancelled() else answer.exception()

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Callable
 from concurrent.futures import Future
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
-from hvgui.cluster.results.watched_night import WatchedNight
+from hvgui.cluster.results.watched_night import Turn, WatchedNight
 from hvgui.cluster.results.watched_night_times import late_after_seconds
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.files.permissions import Privacy
@@ -70,6 +70,8 @@ class NightDialog(GraphDialog):
         self.guidance: Guidance | None = None
         """None: the night is over, or only its recording is shown."""
         self._message = ""
+        self._played: Turn | None = None
+        """The turn whose restart was played, as it was then. It changes when the node goes down."""
         self._report: Path | None = None
         self.chart = MaintenanceChart(tr("Patch night"))
         holder = QWidget()
@@ -115,7 +117,7 @@ class NightDialog(GraphDialog):
             self._look = look
             self._message = "" if self._report is None else self._message
             # The copy has caches of its own, because the session's thread goes on using the look.
-            self.guidance = None if look is None else guidance_of(dataclasses.replace(look))
+            self.guidance = None if look is None else guidance_of(replace(look))
         now_ms = self._now_ms
         moment = self._session.present.window_clock.moment
         brief = night_answer(night, now_ms, moment, None if self.guidance is None else self.guidance.instruction)
@@ -136,7 +138,10 @@ class NightDialog(GraphDialog):
             template = "&Drain {node}..." if isinstance(step.request, DrainNode) else "Re&sume {node}..."
             why_not = self._why_not(step)
             self.buttons.offer(tr(template, node=escape_mnemonic(step.node)), is_enabled=not why_not, why_not=why_not)
+            self.buttons.main.setDefault(step.is_due)
             self.buttons.hint("" if guidance is None or why_not == guidance.instruction.reason else why_not)
+        if self._played is not None and self._played == night.present:
+            self.buttons.hint(tr("{node} installs its updates, and restarts in a moment.", node=self._played.node))
         if self._message:
             self.buttons.hint(self._message)
         self.view_button.setVisible(self._report is not None)
@@ -203,7 +208,8 @@ class NightDialog(GraphDialog):
             off_seconds = late_after_seconds(self._night.plan, turn.node, NightStep.RESTART) if is_late else 0.0
             source.play_restart(turn.node, off_seconds)
             self.page.is_late.setChecked(False)
-            self._show_message(tr("{node} installs its updates, and restarts in a moment.", node=turn.node))
+            self._played = turn
+            self._show_buttons()
 
     # The report
 

@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QCheckBox
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.watched_night import TurnPhase, WatchedNight
-from hvgui.cluster.results.watched_night_text import minutes_between, updates_phrase
+from hvgui.cluster.results.watched_night_text import doubts_about, minutes_between, updates_phrase
 from hvgui.gui.features.nodes.patch_night.condition_list import ConditionListView
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
@@ -68,7 +68,8 @@ def _results(night: WatchedNight) -> ConditionList:
             state = ConditionState.WARNING if turn.is_in_progress else ConditionState.LATER
             rows.append(Condition(turn.node, state, tr("Not done" if turn.is_in_progress else "Not begun")))
             continue
-        state = ConditionState.WARNING if turn.doubts else ConditionState.MET
+        doubts = doubts_about(night, turn)
+        state = ConditionState.WARNING if doubts else ConditionState.MET
         took = "" if turn.is_rough else minutes_between(turn.began_ms, turn.done_ms)
-        rows.append(Condition(f"{turn.node}: {updates_phrase(turn)}", state, took, " ".join(turn.doubts)))
+        rows.append(Condition(f"{turn.node}: {updates_phrase(turn)}", state, took, " ".join(doubts)))
     return ConditionList(night.plan.title, rows)
