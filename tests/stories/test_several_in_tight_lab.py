@@ -14,10 +14,12 @@ from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.space.volume_chooser import VolumeChooser
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.engine.storage_labs import VOLUME2
 from tests.harness.engine.tight_lab import tight_record
 from tests.harness.window.drawings.lines import agreeing_pairs
+from tests.harness.window.layout_rest import restless_widgets
 from tests.harness.window.newcomer import Newcomer
 
 pytestmark = pytest.mark.thorough
@@ -177,3 +179,18 @@ def test_volume_lasts_equally_long_in_card_and_list(qtbot, furnished, moved_gib,
 
     answer = next(answer for answer in dialog.job.harm().afterward if answer.subject == "Volume2")
     assert dialog.form._chooser.chosen_option.days_left == answer.after
+
+
+@pytest.mark.parametrize("command", ["vm.add-disk", "file.import-vm", "vm.move-storage"])
+def test_long_list_of_volumes_takes_the_room_of_its_form_and_comes_to_rest(qtbot, furnished, command: str) -> None:
+    record = tight_record(volumes=20)
+    user = Newcomer(qtbot, furnished(record))
+    dialog = _open(user, command, record.vms[0].name)
+    chooser = next(one for one in dialog.findChildren(VolumeChooser) if one.isVisible())
+    heights = []
+    for height in (900, 1000, 900):
+        dialog.resize(dialog.width(), height)
+        assert restless_widgets(dialog) == []
+        assert not dialog.form_area.verticalScrollBar().maximum()
+        heights.append(chooser.height())
+    assert heights == [heights[0], heights[0] + 100, heights[0]]

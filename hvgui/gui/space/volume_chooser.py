@@ -66,6 +66,7 @@ class VolumeChooser(QListView):
         self._area: QScrollArea | None = None
         self._room = 0
         """The height that the form around it leaves. 0: that isn't known."""
+        self._is_measuring = False
         self._folder = ""
         self._wanted: StoragePlace | None = None
         self._pinned: StoragePlace | None = None
@@ -214,20 +215,33 @@ class VolumeChooser(QListView):
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Measure again when the form has another size or other rows."""
-        if event.type() in (QEvent.Type.Resize, QEvent.Type.LayoutRequest):
-            self._measure_room()
+        if event.type() in (QEvent.Type.Resize, QEvent.Type.LayoutRequest) and not self._is_measuring:
+            self._is_measuring = True
+            try:
+                self._measure_room()
+            finally:
+                self._is_measuring = False
         return super().eventFilter(watched, event)
 
     def _measure_room(self) -> None:
         form = None if self._area is None else self._area.widget()
         if self._area is None or form is None or not self.isVisibleTo(form):
             return
+        self._renew_layouts_up_to(form)
         viewport = self._area.viewport()
         needed = form.heightForWidth(viewport.width()) if form.hasHeightForWidth() else form.sizeHint().height()
         before = self.sizeHint()
         self._room = max(1, before.height() + viewport.height() - needed)
         if self.sizeHint() != before:
             self.updateGeometry()
+
+    def _renew_layouts_up_to(self, form: QWidget) -> None:
+        """Qt passes a new height up one widget at a time. A form that still counts the old one would never settle."""
+        holder = self.parentWidget()
+        while holder is not None:
+            if (layout := holder.layout()) is not None:
+                layout.activate()
+            holder = None if holder is form else holder.parentWidget()
 
     def minimumSizeHint(self) -> QSize:
         return self.sizeHint()

@@ -16,9 +16,12 @@ _VMS = (
 
 
 @cache
-def tight_record(volume_size: str = "1035GiB", san_speed: str = "400MB/s", vms: tuple[str, ...] = _VMS):
+def tight_record(
+    volume_size: str = "1035GiB", san_speed: str = "400MB/s", vms: tuple[str, ...] = _VMS, volumes: int = 2
+):
     """Return the cluster, as the command `new` builds it."""
-    options = f"--platform 2025 --domain corp.example --nodes 3 --memory 40GiB --volumes 2 --volume-size {volume_size}"
+    options = "--platform 2025 --domain corp.example --nodes 3 --memory 40GiB"
+    options += f" --volumes {volumes} --volume-size {volume_size}"
     options += f" --san-speed {san_speed} --san-iops 50000 --san-latency 0.5ms --no-domain-controller --no-video"
     with tempfile.TemporaryDirectory() as folder:
         file = str(Path(folder, "tight.hvlab"))

@@ -30,6 +30,7 @@ from tests.harness.window.blank_room import blank_height
 from tests.harness.window.cut_text import cut_painted_texts, cut_texts
 from tests.harness.window.every_dialog import dialogs_of, missed_by_tab, wait_for_all_work
 from tests.harness.window.graph_actions import check_graphs
+from tests.harness.window.layout_rest import restless_widgets
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 
 _KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
@@ -74,6 +75,7 @@ def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
         yield f"its form is {dialog.page.width()} points wide, and cut off"
     yield from (f"cut off: {text}" for text in cut_texts(dialog) if not text.startswith("cell"))
     yield from (f"painted with an ellipsis: {text}" for text in cut_painted_texts(dialog))
+    yield from (f"its layout never stops resizing {name}" for name in restless_widgets(dialog))
     check_graphs(dialog)
     yield from (f"Tab doesn't reach {name}" for name in missed_by_tab(dialog))
     # The first one may only cancel what is being read.
