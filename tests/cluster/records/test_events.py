@@ -34,11 +34,12 @@ def codes_of_the_engine() -> set[str]:
     return found
 
 
+@pytest.mark.checklist
 @pytest.mark.thorough
 def test_every_event_is_explained() -> None:
     told = codes_of_the_engine() | {code for code, _, _ in CHANGE_EVENTS.values()}
     told |= {UNKNOWN_END, SWITCH_LEARNED, SURPLUS_TAKEN}
-    assert told - set(event_help()) == set()
+    assert told - set(event_help()) == set(), "Explain these events in resources/events/events.toml."
     assert set(event_help()) - told == set(), "texts for events that nobody tells"
 
 
