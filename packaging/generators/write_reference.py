@@ -19,20 +19,26 @@ from reference.commands import command_options
 from reference.conditions import job_conditions
 from reference.health_checks import health_checks
 from reference.inventory import inventory_properties
-from reference.platforms import platform_features, platform_keys, platform_limits
+from reference.json_keys import shared_json_keys
+from reference.platforms import platform_behavior, platform_features, platform_keys, platform_limits, vm_versions
 from reference.requests import request_keys
+from reference.scenario_keys import scenario_keys
 
 GUIDE = Path(__file__).resolve().parents[2] / "resources" / "guide"
 INVENTORY_FORMAT = GUIDE.with_name("collector") / "FORMAT.md"
 TABLES: dict[str, Callable[..., str]] = {
     "commands": command_options,
     "requests": request_keys,
+    "shared JSON keys": shared_json_keys,
+    "scenario keys": scenario_keys,
     "platform keys": platform_keys,
     "inventory properties": inventory_properties,
     "conditions": job_conditions,
     "health checks": health_checks,
     "limits": platform_limits,
     "features": platform_features,
+    "behavior": platform_behavior,
+    "VM versions": vm_versions,
 }
 MARKED = re.compile(
     rf"<!-- (?P<mark>(?P<name>{'|'.join(TABLES)})(?P<words>.*?)) -->\n.*?<!-- end of (?P=mark) -->", re.DOTALL

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from reference.requests import keys_of
+from reference.scenario_keys import documented_keys, read_keys
 from write_reference import GUIDE, INVENTORY_FORMAT, MARKED, TABLES, with_tables
 
 from hvgui.cli.arguments import COMMANDS
@@ -41,6 +42,13 @@ def test_every_command_and_request_is_described_once():
     assert sorted(re.findall(r"^\| `(?!do`)([\w-]+)`", tables, re.MULTILINE)) == sorted(REQUEST_TYPES), (
         "Run write_reference.py. A new file of requests first needs a comment <!-- requests ... --> in the reference."
     )
+
+
+@pytest.mark.checklist
+def test_every_key_that_describes_a_cluster_has_a_row():
+    assert documented_keys() == read_keys().keys(), "List the key in packaging/generators/reference/scenario_keys.py."
+    marks = [one["words"] for one in MARKED.finditer(TEXT) if one["name"] == "scenario keys"]
+    assert set(" ".join(marks).split()) == {path.partition(".")[0] for path in read_keys()}
 
 
 def test_every_request_key_documents_its_format():

@@ -59,10 +59,10 @@ def add_ask_arguments(parser: argparse.ArgumentParser) -> None:
             such as vm=SQL*, the request is sent for each VM. Exit code 1: a request was refused or failed.
 
             JSON keys:
-              outcomes: list of title, result (succeeded, failed, cancelled, refused, unfinished), message, warnings,
-                notes, not_checked (what an imported cluster doesn't show), unknown (a deciding fact wasn't read)
-              rating (of the forecast: good, unknown, warning or bad; null for a simulated failure)
-              at_seconds (of the lab's clock, at the end)
+              rating (of the forecast: good, unknown, warning or bad; null for a simulated failure), at_seconds (the
+                lab's clock at the end)
+              outcomes[]: title, result (succeeded, failed, cancelled, refused or unfinished), message, warnings, notes,
+                not_checked (what an imported cluster doesn't show), unknown (a deciding fact wasn't read)
 
             """
         )

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from hvgui.cli.caveat import stand_in_lines
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -46,18 +47,19 @@ def add_balance_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              policy, score_before, score_after (hbal's cluster score: 0 is a perfect balance), seconds, rounds
-              range_seconds: the fast and the slow end, if a real cluster's speed is a guess
-              moves: list of round, vm, from, to, seconds, range_seconds, blackout_seconds, memory_bytes, on_the_way
-              left_out: list of vm, from, to (the same node if no other can host the VM), reason
-              nodes: list of node, vms_before, vms_after, memory_before, memory_after, processor_before,
-                processor_after (shares), covered_before, covered_after (N-1 capacity)
-              emptied: names of nodes that can be turned off; saving_power: nodes turned off by power optimization
-              outcomes: with --apply, list of vm, from, to, result, message, seconds, blackout_seconds
+              policy, score_before (hbal's cluster score, where 0 is a perfect balance), score_after, seconds,
+                range_seconds (the fast and the slow end, if a real cluster's speed is a guess), rounds, emptied (nodes
+                that can be turned off), saving_power (nodes that are turned off by power optimization), assessment
+              moves[]: round, vm, from, to, seconds, range_seconds, blackout_seconds, memory_bytes, on_the_way
+              left_out[]: vm, from, to (the same node if no other can host the VM), reason
+              nodes[]: node, vms_before, vms_after, memory_before (a share), memory_after, processor_before (a share),
+                processor_after, covered_before (N-1 capacity), covered_after
+              outcomes[] (with --apply): vm, from, to, result, message, seconds, blackout_seconds
             With --apply, the migrations are run in the lab, one round at a time. Otherwise, nothing is changed.
 
             """
         )
+        + SHARED_KEYS
         + EXIT_CODES
     )
     parser.add_argument("named", metavar="LAB", help="a lab (.hvlab); without --apply also an inventory or a sample")

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from hvgui.cli.caveat import caveat_lines
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
@@ -29,20 +30,23 @@ def add_capacity_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui capacity small-business-2 --growth 15 --new-vms 4
 
             JSON keys:
-              cluster, today, verdict, rating (good, unknown, warning, bad), remarks, rests_on, node_failure
-              room: vms, limited_by (memory, cpu, virtual processors, storage, other), like, memory_bytes, vcpus,
-                disk_bytes, why, doubts, obstacles (what else prevents N-1; vms is then 0), vms_once_fixed
-              resources: list of name, kind, used, limit, until, earliest, latest, is_known, growth_per_year, basis;
-                a date is null if it is unknown (is_known is false) or more than ten years away
-              options: list of kind, title, until, earliest, latest, is_known, limited_by, room,
-                patch_night_seconds, core_licenses, refused, notes
-              oversized: list of vm, name, vcpus, enough_vcpus, memory_bytes, enough_memory_bytes, needs_restart,
-                is_idle, peak_memory_bytes, busy_vcpus (as measured, or null)
-              licenses: datacenter, standard, by_vm (a guest whose system isn't known counts as Windows Server)
+              cluster, today, verdict, rating (good, unknown, warning or bad), remarks, rests_on, node_failure, caveat
+                (says if a finding was fixed only in the lab)
+              room, options[].room: vms, limited_by (memory, cpu, virtual processors, storage or other), like,
+                memory_bytes, vcpus, disk_bytes, why, doubts, obstacles (what else prevents N-1; vms is then 0),
+                vms_once_fixed
+              resources[]: name, kind, used, is_use_known, limit, until (null if it's unknown, or more than ten years
+                away), earliest, latest, is_known, growth_per_year, basis
+              options[]: kind, title, until, earliest, latest, is_known, limited_by, patch_night_seconds, core_licenses,
+                refused, notes
+              oversized[]: vm, name, vcpus, enough_vcpus, memory_bytes, enough_memory_bytes, needs_restart, is_idle,
+                peak_memory_bytes, busy_vcpus (as measured, or null)
+              licenses (a guest whose system isn't known counts as Windows Server): datacenter, standard, by_vm
 
             Nothing is changed in a lab.
             """
         )
+        + SHARED_KEYS
         + EXIT_CODES
     )
     add = parser.add_argument

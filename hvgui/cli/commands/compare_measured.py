@@ -47,21 +47,22 @@ def add_compare_measured_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = (
         textwrap.dedent(
             """\
-            JSON keys (null if a value doesn't apply):
-              rows: list of run_id, converged_measured, converged_model, total_seconds_measured, total_seconds_model,
-                total_seconds_range, sent_bytes_measured, sent_bytes_model, blackout_seconds_measured,
-                blackout_seconds_model, passes_measured, passes_model, lottery, within_tolerance
-              summary: rows, verdicts, verdicts_right, completed, lottery_rows, lottery_in_range, holds, and for
-                total_seconds, sent_bytes and blackout_seconds: rows, within, and the relative error's least, p5,
-                median, p95, greatest
-            A lottery is a run whose result depends on the phase of the guest's writes. Its measured time must be
-            in total_seconds_range. The columns of the file are those of measured_migrations.csv: see the guide.
-            For published times of Hyper-V:
-              rows: list of id, job, quantity, unit, measured, forecast, ratio, counted, fitted, not_run, source
+            JSON keys for published times of Hyper-V:
+              rows[]: id, job, quantity, unit, measured, forecast, ratio, counted, fitted, not_run, source
               summary: counted, within (a factor of 1.5), not_fitted, not_fitted_within, holds
-            For readings of Dynamic Memory (the name published_memory.csv finds those that ship with hvgui):
-              rows: list of row, phase, demand_mb, assigned_mb, source, model_mb, within_tolerance, not_compared
-              summary: phases (list of phase, compared, within), not_compared, holds (9 of 10 are within 5 percent)
+            JSON keys for runs of live migrations:
+              rows[]: run_id, converged_measured, converged_model, total_seconds_measured, total_seconds_model,
+                total_seconds_range, sent_bytes_measured, sent_bytes_model, blackout_seconds_measured,
+                blackout_seconds_model, passes_measured, passes_model, within_tolerance, lottery (the result depends on
+                the moment of the start, so the measured time only has to be in the range)
+              summary: rows, verdicts, verdicts_right, completed, lottery_rows, lottery_in_range, holds
+              summary.total_seconds, summary.sent_bytes, summary.blackout_seconds (relative errors): rows, within,
+                least, p5, median, p95, greatest
+            JSON keys for readings of Dynamic Memory:
+              rows[]: row, phase, demand_mb, assigned_mb, source, model_mb, within_tolerance, not_compared
+              summary: not_compared, holds (9 of 10 are within 5 percent)
+              summary.phases[]: phase, compared, within
+            The name published_memory.csv finds the readings that ship with hvgui.
 
             """
         )

@@ -55,18 +55,17 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui follow OFFICE --check
             It reconnects by itself, and reports trouble on standard error. Ctrl+C and SIGTERM keep the recording.
 
-            JSON keys, with one line for each poll:
+            JSON keys of the line for each poll:
               time, cluster, simulated
-              nodes: list of name, state, answers (whether Hyper-V on the node has answered)
-              vms: list of id, name, node, state
-              tasks: list of kind, vm, vm_name, node, target, state, started, seconds, blackout_seconds,
-                forecast_seconds, forecast_blackout_seconds; those in progress, and those that have just ended
-              events: list of time, level, code, message; since the poll before
-            A state that nobody has answered for is "unknown".
+              nodes[]: name, state, answers (whether Hyper-V on the node has answered)
+              vms[]: id, name, node, state (unknown if no node has reported it)
+              tasks[] (in progress, or just ended): kind, vm, vm_name, node, target, state, started, seconds,
+                blackout_seconds, forecast_seconds, forecast_blackout_seconds
+              events[] (since the poll before): time, level, code, message
 
             JSON keys with --check:
               version, cluster, simulated, ok (no check failed), can_follow (at most details are missing)
-              checks: list of node, name, ok, message, seconds, query, error, missing, remedy
+              checks[]: node, name, ok, message, seconds, query, error, missing, remedy
 
             """
         )
@@ -81,7 +80,11 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
     add("--json", action="store_true", help="print each poll as a line of JSON, instead of events as text")
     add("--check", action="store_true", help="only check the connection: send each query once, and list the results")
     add("--anonymize", action="store_true", help="with --check, leave out all names, so that the result can be shared")
-    add("--fail", choices=("detail", "access"), help="with --practice --check, let a detail or all access fail")
+    add(
+        "--fail",
+        choices=("detail", "access"),
+        help="with --practice --check: simulate that one query fails (detail), or that access is denied (access)",
+    )
     parser.set_defaults(run=run_follow)
 
 

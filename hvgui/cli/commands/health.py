@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
@@ -39,19 +40,21 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui health today.json --since office.hvlab --strict
 
             JSON keys:
-              cluster, collected, verdict, rating (good, warning, bad), checked, not_checked, assumed, sources
-              findings: list of severity (critical, warning, info), title, consequence, objects (names), fix, key,
-                can_fix, accepted, note, is_new, vms_affected, days_left, details, questions (failover, drain, quorum,
-                storage, site, space, start); worst first, accepted ones last
-              only_in_lab: the real cluster's findings that are gone only in the lab: list of severity, title,
-                consequence, key, is_milder, is_later. They count for rating, but not for rating_in_lab
-              cards: list of key, question, rating (also unknown), answer, detail
-              node_failure: the verdict of the first card, as in every other command; null for a standalone host
-              since: collected, summary, new and gone (titles of findings), changes; null without an earlier reading
+              cluster, collected, verdict, rating (good, warning or bad), rating_in_lab (without only_in_lab), checked,
+                not_checked, assumed, sources (how many values of each kind were read, measured or assumed),
+                node_failure
+              findings[] (worst first, accepted ones last): severity (critical, warning or info), title, consequence,
+                objects (names), fix, key, can_fix, accepted, note, is_new, vms_affected, days_left, details, questions
+                (failover, drain, quorum, storage, site, space or start)
+              only_in_lab[] (findings that the real cluster still has): severity, title, consequence, key, is_milder,
+                is_later
+              cards[]: key, question, rating (can also be unknown), answer, detail
+              since (null without an earlier reading): collected, summary, new (titles of findings), gone, changes
             Nothing is changed in a lab.
 
             """
         )
+        + SHARED_KEYS
         + EXIT_CODES
     )
     parser.add_argument(
@@ -71,8 +74,8 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--strict",
         action="store_true",
-        help="exit with 1 if a critical finding isn't accepted, even if it's fixed in the lab, or a gap or an "
-        "unopened disk may hide one",
+        help="exit with 1 if there is a critical finding that you haven't accepted, or if missing data may "
+        "hide one; a fix in the lab doesn't count",
     )
     parser.set_defaults(run=run_health)
 

@@ -73,12 +73,13 @@ def add_import_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              path, problems: list of code, message, remedy, severity (blocker or warning)
-              machines (with --look): list of name, guid, source, state, vcpus, memory_bytes, generation, guest,
-                integration_components, snapshots, networks, attached (name, controller, number, location, size_bytes,
-                kind), disks (name, file, kind, size_bytes, file_bytes, parents), problems, assumed
-              imported (without): list of name, guid, node, state, result, message, changed
-              rating (without; of the forecast: good, unknown, warning or bad)
+              path, rating (of the forecast: good, unknown, warning or bad; not with --look)
+              problems[]: code, message, remedy, severity (blocker or warning)
+              imported[]: name, guid, node, state, result, message, changed
+              machines[] (with --look): name, guid, source, state, vcpus, memory_bytes, generation, guest,
+                integration_components, snapshots, networks, problems (as above), assumed
+              machines[].attached[]: name, controller, number, location, size_bytes, kind
+              machines[].disks[]: name, file, kind, size_bytes, file_bytes, parents
             For disks from Hyper-V, size, type and parents are imported. Their data isn't used in the simulation.
 
             """
@@ -433,7 +434,7 @@ def add_export_arguments(parser: argparse.ArgumentParser) -> None:
             """\
             JSON keys:
               vm, folder, configuration_only, shown_bytes (total size of the files)
-              disks: list of file, kind, size_bytes, file_bytes, parent (empty if there is none)
+              disks[]: file, kind, size_bytes, file_bytes, parent (empty if there is none)
             Exporting the same VM of the same lab again creates identical files. Simulated data is mostly empty.
 
             """

@@ -56,21 +56,22 @@ def add_incidents_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui incidents today.json --json
 
             JSON keys:
-              cluster, summary
-              incidents: the outages, oldest first: list of began, began_earlier, ended (null if it lasts or is
-                unknown), cause, nodes, vms, has_all_vms, lost_quorum, title, summary, parts, evidence, not_read,
-                is_simulated (whether it only happened in a lab), roles (those that aren't VMs, with the keys of vms),
-                stopped_seconds (how long no node was in the cluster)
-                vms: list of name, down_seconds (null if unknown), is_estimate, recovery, ran_on, came_back_on
-                parts: list of kind, name, cause, stop_code, requested_by, symptom, times, role, error_code,
-                  error, quarantine, reason (Windows' own words)
-              problems (such as failed migrations), drains, maintenance, changes, gaps: lists with the same keys
+              cluster, summary, problems (such as failed migrations; like incidents), drains (likewise), maintenance
+                (likewise), changes (likewise), gaps (likewise), uninterpreted (the entries of unplaced whose form is
+                unknown)
+              incidents[] (the outages, oldest first): began, began_earlier, ended (null if it lasts or is unknown),
+                cause, nodes, has_all_vms, lost_quorum, title, summary, not_read (as below), is_simulated (whether it
+                only happened in a lab), stopped_seconds (how long no node was in the cluster)
+              incidents[].vms[], incidents[].roles[]: name, down_seconds (null if unknown), is_estimate, recovery,
+                ran_on, came_back_on
+              incidents[].parts[]: kind, name, cause, stop_code, requested_by, symptom, times, role, error_code, error,
+                quarantine, reason (Windows' own words)
+              incidents[].evidence[], unplaced[] (errors and warnings that belong to no incident): time, text, source,
+                event, logged_on, count
               read: began, ended, sources
-              not_read: list of kind, node, logs, began, ended; an outage in such a time may be missing
-              unplaced: errors and warnings that belong to no incident
-              uninterpreted: those of them whose form is unknown
-              events: all of Windows' events: list of time, node, log, provider, id, record_id, level, fields, text,
-                message (Windows' own, or null)
+              not_read[] (an outage in such a time may be missing): kind, node, logs, began, ended
+              events[] (all of Windows' events): time, node, log, provider, id, record_id, level, fields (the event's
+                own), text, message (Windows' own, or null)
             Times are in ISO 8601. A lab without dates gives the time on its clock. The file isn't changed.
 
             """

@@ -15,6 +15,7 @@ from hvgui.cli.commands.sizing import (
     table_options,
 )
 from hvgui.cli.files import check_outputs, record_with_readings, write_lab
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.terminal import (
     EXIT_CODES,
     SUCCESS,
@@ -43,6 +44,22 @@ from hvgui.requests.verdicts.assessment import assess
 _SEVERITY_LABELS = {Level.ERROR: "left out", Level.WARNING: "to check", Level.INFORMATION: "assumed"}
 _SEVERITY_IN_JSON = {Level.ERROR: "left out", Level.WARNING: "doubtful", Level.INFORMATION: "assumed"}
 _TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
+_JSON_KEYS = """\
+JSON keys:
+  lab, cluster, platform, nodes, vms, volumes, sources (as in hvgui health), assessment, changes (with --since; as in
+    hvgui readings), since, caveat
+  findings[]: severity (left out, doubtful or assumed), where, sentence
+  plan (for a table): fits, survives_one, n_minus_1, proposed_nodes, nodes_assumed, without_room, losses (each node
+    whose failure leaves VMs without_room), storage_bytes, needed_storage_bytes, used_storage_bytes, storage_assumed,
+    used_storage_estimated, enough_storage, left_out_off, unknown_memory, host_reserve_bytes, host_reserve_assumed,
+    processor_load, questions (about the table, for --answer), open_questions
+  plan.columns[]: sheet, heading, used_as
+  plan.sheets[]: name, is_read, vms
+  plan.totals: vms, running, vcpus, memory_bytes, disk_bytes
+  plan.totals.largest[]: name, vcpus, memory_bytes, disk_bytes
+  plan.pool: drives, drive_bytes, resiliency, raw_bytes, reserve_bytes, usable_bytes
+
+"""
 
 
 def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
@@ -52,7 +69,7 @@ def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
         "export as .xlsx or as a folder of CSV files, or any list of VMs), it plans a cluster and reports whether the\n"
         "VMs fit, with and without N-1 capacity, and proposes the smallest number of nodes."
     )
-    parser.epilog = EXIT_CODES
+    parser.epilog = _JSON_KEYS + SHARED_KEYS + EXIT_CODES
     parser.add_argument(
         "file", type=Path, metavar="FILE", help="the inventory, the recording, the table, or RVTools' folder"
     )
@@ -63,10 +80,13 @@ def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
         "--since",
         type=Path,
         metavar="LAB.hvlab",
-        help="list what has changed since this lab's cluster was read, and keep its readings and notes, but no fixes",
+        help="list the changes since this lab's cluster was read; the new lab keeps its readings and notes, "
+        "but not its fixes",
     )
     parser.add_argument(
-        "--cut-off", action="store_true", help="take an isolated node that didn't answer as cut off, instead of failed"
+        "--cut-off",
+        action="store_true",
+        help="assume that an isolated node that didn't answer is cut off, but still runs",
     )
     add_table_arguments(parser)
     parser.set_defaults(run=run_inventory)

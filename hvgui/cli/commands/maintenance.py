@@ -51,23 +51,29 @@ examples:
   hvgui maintenance LAB --last-night
 
 JSON keys:
-  duration_seconds (null if maintenance doesn't complete), fits_window (with every seed), can_work, answer (yes, no or
-    unknown), rating (good, warning, bad or unknown), verdict, stopped, cluster, title, start, end, window_seconds,
-    install_seconds, restart_seconds, options
+  answer (yes, no, or unknown if it rests on assumptions), rating (good, warning, bad or unknown), verdict,
+    duration_seconds (null if maintenance doesn't complete), stopped (why it doesn't), speed_range_seconds (the fast
+    and the slow end, if a real cluster's speed is a guess), fits_window (with every seed), can_work (false if a
+    finding is bad), cluster, title, start, end, start_date, window_seconds, install_seconds, restart_seconds, options
+    (keywords of Lab.plan_maintenance), fullest_share (of a node's memory), final_nodes (the node of each VM at the
+    end), tried_in_vain, basis, not_checked, reading (when the cluster was read), real_night (with --transcript: as
+    night of hvgui runbook), files, caveat (says if a finding was fixed only in the lab)
   range: runs, runs_that_fit, min_seconds, max_seconds
-  speed_range_seconds: the fast and the slow end, if a real cluster's speed is a guess; fits_window holds for both
-  nodes: list of name, result, seconds, steps (step, start_seconds, seconds), vms_moved, vms_interrupted,
-    longest_blackout_seconds, if_it_stays_down, if_another_fails
-  findings: list of kind, rating, text, nodes, vms, ways_out (label, effect, options, arguments), fixes (as findings
-    of hvgui health)
-  shortcuts: list of text, saved_seconds, label, effect, options, arguments
-  tried_in_vain, can_lose (start_seconds, seconds, nodes, why), fullest_share, final_nodes, basis, real_night, files
-  not_checked: what an imported cluster doesn't show
-  start_date, reading (when the cluster was read)
-  last_night, which is all that --last-night prints: sentence, began, real_seconds, forecast_seconds, is_complete,
-    given, remarks, basis, nodes (name, steps: step, real_seconds, forecast_seconds)
-With --last-night, the exit code is 0 if there is a night and it could be rehearsed.
-The lab isn't changed. The exit code is 0 only if the answer is yes: the plan works and fits with every seed.
+  nodes[]: name, result (done, failed, canceled or not reached), seconds, vms_moved, vms_interrupted,
+    longest_blackout_seconds, if_it_stays_down (a sentence, or null), if_another_fails
+  nodes[].steps[]: step (drain, install, restart, repair or move-back), start_seconds (from the start of the window),
+    seconds
+  findings[] (worst first): kind, rating (bad, warning, unknown, information or good), text, nodes, vms, fixes (like
+    the findings of hvgui health)
+  findings[].ways_out[] (other plans): label, effect, options (as above), arguments (for the command line)
+  shortcuts[] (quicker plans): text, saved_seconds, label, effect, options (as above), arguments
+  can_lose[]: start_seconds, seconds, nodes (how many more may fail, or null), why
+  last_night (all that --last-night prints): sentence, began, real_seconds, forecast_seconds, is_complete, given,
+    remarks, basis
+  last_night.nodes[]: name
+  last_night.nodes[].steps[]: step, real_seconds, forecast_seconds
+The times are those of the lab's own seed. The lab isn't changed. The exit code is 0 if the answer is yes, or with
+--last-night if there is a night and it could be rehearsed.
 
 """
 _FLAGS = {"protect_tags": "--protect-tag"}

@@ -33,7 +33,10 @@ def add_readings_arguments(parser: argparse.ArgumentParser) -> None:
 
             JSON keys:
               cluster, added, notes
-              readings: list of collected, is_origin, totals, changes (since the reading before), findings
+              readings[]: collected, is_origin, findings
+              readings[].totals: nodes, vms, running_vms, memory_bytes, assigned_bytes, vcpus, logical_processors,
+                busy_processors, volume_bytes, volume_used_bytes, pool_bytes, pool_used_bytes
+              readings[].changes[] (since the reading before): kind, what, name, before, now, sentence, fact, summary
 
             """
         )

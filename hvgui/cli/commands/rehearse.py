@@ -14,6 +14,7 @@ from typing import NamedTuple, TypeVar
 from msgspec.structs import replace
 
 from hvgui.cli.files import check_outputs, print_scenario_notes
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -85,26 +86,24 @@ def add_rehearse_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = (
         textwrap.dedent(
             """\
-            JSON keys (null if a value doesn't apply, or if a real VM loses an unknown number of connections):
-              requests: list of do, vm, from, to, node, result, message, warnings, duration_seconds, passes,
-                blackout_seconds, sent_bytes, converged, streams_stalled, stall_seconds, connections_lost,
-                at_seconds, ended_at_seconds (result is succeeded, failed, cancelled, refused or unfinished, once the
-                request's work has ended; node is the volume, LUN, SAN, site, affinity rule or set if the request is
-                about one),
-                vms: location of VMs afterwards (list of vm, node, state, reason: why it couldn't be moved),
-                network: the one that a live migration used (duration_seconds is without the time in a queue,
-                and vm is also the one that a request creates),
-                range_seconds: the fast and the slow end of the duration, if a real cluster's speed is a guess,
-                not_checked: what an imported cluster doesn't show
-              incidents: list of at_seconds, level, code, message
+            JSON keys:
+              scenario, platform, seed, ended_at_seconds, saved_kilowatt_hours (an estimate), wall_seconds, assessment,
+                platforms (with --each-platform, the only key: a list of such results)
+              requests[]: do, vm, from, to, node (or the other object of the request), result (succeeded, failed,
+                cancelled, refused or unfinished), message, warnings, not_checked, at_seconds, ended_at_seconds,
+                duration_seconds (without the time in a queue), range_seconds (the fast and the slow end, if a real
+                cluster's speed is a guess), network, passes, blackout_seconds, sent_bytes, converged, streams_stalled,
+                stall_seconds, connections_lost
+              requests[].vms[] (where VMs are afterward): vm, node, state, reason (why it couldn't be moved)
+              incidents[]: at_seconds, level, code, message
               interruptions: count (VMs that didn't run for more than a second), longest_seconds, still_down (names)
-              scenario, platform, seed, ended_at_seconds, saved_kilowatt_hours (an estimate), wall_seconds
-            With --each-platform: platforms, a list of objects with these keys.
-            The same scenario and seed produce the same output, except for wall_seconds.
+            A value is null if it doesn't apply or isn't known. The same scenario and seed give the same output, except
+            for wall_seconds.
 
             """
         )
         + _shipped_scenarios()
+        + SHARED_KEYS
         + EXIT_CODES
     )
     parser.add_argument(

@@ -59,10 +59,10 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui report --practice --html today.html
 
             JSON keys:
-              cluster, answer, rating (good, unknown, warning, bad), has_news, read, since, why_unread, undelivered
-              new, gone, remaining (findings), incidents, volumes: lists of text, detail, rating, is_new, key, days_left
-              patch_night: the same keys; null unless one has ended since the last report, or isn't over
-              node_failure: the same keys; null for a standalone host, or if the cluster couldn't be read
+              cluster, answer, rating (good, unknown, warning or bad), has_news, read, since, why_unread, undelivered
+              new[], gone[], remaining[] (these three are findings), incidents[], volumes[], patch_night (null unless
+                one is in progress, or has ended since the last report), node_failure (null for a standalone host, or if
+                the cluster couldn't be read): text, detail, rating, is_new, key, days_left
 
             """
         )
@@ -71,7 +71,12 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("cluster", nargs="?", metavar="CLUSTER", help="a cluster, a node, a host, an inventory or a sample")
     add("--practice", action="store_true", help="read the simulated practice cluster instead")
-    add("--record", type=Path, metavar="FILE.hvrec", help="add the reading to this recording, which gives the news")
+    add(
+        "--record",
+        type=Path,
+        metavar="FILE.hvrec",
+        help="add the reading to this recording, and report what is new since its last one",
+    )
     add_sending_arguments(parser, "the report")
     add("--only-news", action="store_true", help="send and print nothing if nothing is new")
     add("--html", type=Path, metavar="OUT.html", help="save the report as this file")

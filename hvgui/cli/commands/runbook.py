@@ -65,14 +65,14 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui runbook --compare runbook-2026-12-24-2200.txt
 
             JSON keys:
-              title, cluster, platform, lab, rehearsed, inventory, seconds, left_out,
-                range_seconds (the fast and the slow end, if a real cluster's speed is a guess; also in steps)
-              steps: list of number, title, run, before, after, seconds, interruption_seconds, connections_lost, moves,
-                remarks, depends_on, interrupted_vms, by_hand (connections_lost is null if its number isn't known);
-                with --compare: number, title, forecast_seconds, seconds, result, message
+              title, cluster, platform, lab, rehearsed, inventory, seconds, range_seconds (the fast and the slow end, if
+                a real cluster's speed is a guess), left_out
+              steps[]: number, title, run, before, after, seconds, range_seconds, interruption_seconds, connections_lost
+                (null if it isn't known), clients, moves, remarks, depends_on, interrupted_vms, by_hand
+              steps[] (with --compare): number, title, forecast_seconds, seconds, result, message
               night (with --compare; null unless nodes were maintained): cluster, began, is_complete, is_upgrade,
-                summary, notes, install_seconds and restart_seconds (for the next plan; null if unknown),
-                phases (node, phase, forecast_seconds, seconds, result, start_seconds)
+                summary, notes, install_seconds, restart_seconds
+              night.phases[]: node, phase, forecast_seconds, seconds, result, start_seconds
             The lab isn't changed. The exit code is 1 if steps of an older lab can't be replayed, and with --compare
             if a step failed or didn't end.
 

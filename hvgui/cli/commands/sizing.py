@@ -61,7 +61,12 @@ _CLUSTER_OPTIONS = (
     ),
     ("--drives", "drives", "N", "with Storage Spaces Direct: drives in each node (default 6)"),
     ("--drive-size", "drive_size", "SIZE", "size of each of those drives as it is sold (default 3.84TB)"),
-    ("--resiliency", "resiliency", "KIND", "of their volumes, such as 'dual parity' (default: three-way mirror)"),
+    (
+        "--resiliency",
+        "resiliency",
+        "KIND",
+        "such as 'dual parity' (default: three-way mirror)",
+    ),
 )
 
 

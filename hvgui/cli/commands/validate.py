@@ -49,10 +49,13 @@ def add_validate_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              verdict, conclusion, cluster, platform, nodes, started, seconds, lab_time_ns, is_complete, is_in_doubt
-              results: list of id, category, title, about, verdict, findings (verdict, about, sentence, remedy,
-                code, objects), listing (heads, rows; only for tests that list objects), seconds
-            A verdict is Success, Warning, Failed, Not checked, Not applicable or Cancelled.
+              verdict (Success, Warning, Failed, Not checked, Not applicable or Cancelled), conclusion, cluster,
+                platform, nodes, started, seconds, lab_time_ns, is_complete, is_in_doubt, caveat (says if a finding was
+                fixed only in the lab)
+              results[]: id, category, title, about, verdict, seconds
+              results[].findings[]: verdict, about, sentence, remedy, code, title, severity
+              results[].findings[].objects[]: kind, name, id
+              results[].listing (for tests that list objects): heads, rows
             Nothing is changed in the lab.
 
             """

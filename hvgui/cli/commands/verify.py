@@ -21,8 +21,10 @@ def add_verify_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              path, agrees, difference (the first one as a sentence, or null)
-              branches: list of id, name, commands, checkpoints, events, last_ns (those that match)
+              path, agrees, difference (the first one as a sentence, or null), other_numpy, other_engine (whether
+                another version of hvgui has simulated a part, which can't be replayed)
+              branches[]: id, name, commands, checkpoints, events, last_ns, older_commands, older_checkpoints,
+                older_events
             The lab isn't changed. With another numpy version, states may differ in their last bits.
 
             """

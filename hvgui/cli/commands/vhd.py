@@ -22,6 +22,15 @@ from hvgui.exchange.vhd.writing import Watch, create_disk, note_on_fixed
 
 _KINDS = {kind.name.lower(): kind for kind in VhdType}
 
+_JSON_KEYS = """\
+JSON keys of info:
+  path, format, kind, size_bytes, file_bytes, sector_bytes, unique_id, cylinders, heads, sectors, created, creator,
+    blocks, allocated, block_bytes, parents, missing_parent, is_open
+JSON keys of check:
+  path, damages
+
+"""
+
 
 def add_vhd_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui vhd` and its actions."""
@@ -29,7 +38,7 @@ def add_vhd_arguments(parser: argparse.ArgumentParser) -> None:
         "Works on virtual hard disks (VHD and VHDX), including the parents of differencing disks. The name of a new "
         "file\ndetermines its format: .vhdx or .vhd. Files are never left incomplete."
     )
-    parser.epilog = EXIT_CODES
+    parser.epilog = _JSON_KEYS + EXIT_CODES
     parser.set_defaults(run=run_vhd)
     actions = parser.add_subparsers(metavar="ACTION", required=True)
 

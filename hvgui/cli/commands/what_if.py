@@ -11,6 +11,7 @@ import msgspec
 
 from hvgui.cli.caveat import caveat_lines, stand_in_lines
 from hvgui.cli.files import check_outputs, write_report
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.loading import load_lab
 from hvgui.cli.terminal import (
     EXIT_CODES,
@@ -51,22 +52,25 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              cluster, time_ns, survives (number of simultaneous node failures), conclusion, is_complete, node_failure
-              doubt: why N-1 capacity is unknown although all VMs restarted; survives is then 0
-              room: like, memory_bytes, in_all, covered (capacity for more VMs, in total and with N-1 capacity)
-              outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
-                range_seconds (the fast and the slow end of a drain, if a real cluster's speed is a guess),
-                interrupted (whose clients will or may notice a drain), warnings (known faults and unknowns),
-                verdict (yes, yes at a price, unknown, no; null unless nodes or a place fail),
-                fates (vm, node, down_seconds: null if it stays offline, why, streams_stalled,
-                connections_lost: null if a real VM loses an unknown number;
-                is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
-                is_cut_off: true if it has no connection to a network on its new node, which costs N-1 capacity;
-                is_storage_lost: true if it is stored on one of the sans that fail),
-                drive (node, number), offline_volumes, has_room_for_repair, repair_seconds (an estimate)
+              cluster, time_ns, survives (how many nodes can fail together), conclusion, is_complete, warnings, doubt
+                (why N-1 capacity is unknown although all VMs restarted; survives is then 0), is_short_at_peak (the
+                usual peak limits survives), node_failure, assessment, caveat (says if a finding was fixed only in the
+                lab)
+              room (for more VMs): like, memory_bytes, in_all, covered (with N-1 capacity), why, why_covered, is_known,
+                is_upper_limit
+              outcomes[]: kind, nodes, load_factor, place, sans, verdict (yes, yes at a price, unknown or no; null
+                unless nodes or a place fail), has_quorum, overloaded, troubles (like the statements of assessment),
+                seconds, range_seconds (the fast and the slow end, if a real cluster's speed is a guess), refused,
+                interrupted (whose clients will or may notice a drain), warnings, offline_volumes, has_room_for_repair,
+                repair_seconds (an estimate)
+              outcomes[].drive: node, number
+              outcomes[].fates[]: vm, node, down_seconds (null if it stays offline), time_range (as range_seconds), why,
+                streams_stalled, connections_lost (null if it isn't known), has_long_blackout, is_clustered (if not, it
+                doesn't count for N-1 capacity), is_cut_off (it has lost a network on its new node), is_storage_lost
 
             """
         )
+        + SHARED_KEYS
         + EXIT_CODES
     )
     parser.add_argument("named", metavar="LAB", help="a lab (.hvlab), an inventory (.json) or the name of a sample")

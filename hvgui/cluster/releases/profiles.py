@@ -7,7 +7,8 @@ time of a migration names its source or is called an estimate, and a scenario ma
 as L14 are rows of `resources/measurements/published_hyper_v.csv`, which has the addresses.
 
 A lab keeps the profile that it was created with. A new field therefore goes at the end of its record, and its default
-must leave the behavior of stored profiles unchanged. The table below gives each release its own value.
+must leave the behavior of stored profiles unchanged. The table below gives each release its own value. The guide quotes
+the first sentence of a field's docstring, unless the releases differ in it.
 """
 
 from __future__ import annotations
@@ -74,15 +75,13 @@ class PassRule(msgspec.Struct, frozen=True):
     """The thresholds that determine when a live migration stops copying."""
 
     stop: StopRule = StopRule.HYPER_V
+    """Which rule ends the passes: "hyper-v", or "threshold", which goes on even if they don't shrink."""
     max_passes: int = 10
     """10 on 2008 R2 and 5 from 2012 on, as Microsoft describes them. 0: no limit (only with `THRESHOLD`)."""
     blackout_target_seconds: float = 0.3
     """The passes end when the rest can be sent in this time. It is QEMU's default, and an estimate for Hyper-V."""
     not_shrinking_ratio: float = 0.95
-    """For HYPER_V: a pass counts as not shrinking if it leaves more than this share of what the previous pass left.
-
-    An estimate.
-    """
+    """A pass hasn't shrunk if it's more than this share of the one before. An estimate, and only for HYPER_V."""
 
 
 class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
@@ -107,13 +106,13 @@ class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     arp_seconds: float = 0.01
     """Until the switches have learned the new port from the unsolicited ARP. An estimate."""
     page_overhead_bytes: int = 8
-    """Header of a page on the wire: 4,096 + 8. Measured on QEMU."""
+    """The header that is sent with each page. Measured on QEMU."""
     zero_page_bytes: int = 9
     """What a page of zeros takes on the wire. Measured on QEMU."""
     bandwidth_cap_bytes_per_second: float = 0.0
-    """Cap on the passes (0: none). The blackout still runs at line rate."""
+    """The maximum speed of the passes. 0: none. The blackout still runs at line rate."""
     stop_line_bytes_per_second: float = 0.0
-    """Line rate in the blackout where it is not the link's own (0: the link's)."""
+    """The speed in the blackout, if it isn't that of the link. 0: it is."""
     quick_flush_seconds: float = 0.4
     """Quick migration: flushing the saved state to the disk. Measured on QEMU."""
     quick_fixed_seconds: float = 0.1
@@ -130,9 +129,9 @@ class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     When VMs migrate together, each starts copying this much later than the previous one.
     """
     stream_bytes_per_second: float = 0.0
-    """The maximum speed of one migration over TCP/IP, however fast the link is (0: the full link speed)."""
+    """The maximum speed of one migration over TCP/IP, however fast the link is. 0: the full link speed."""
     least_zero_share: float = 0.0
-    """The share of zero pages in the memory after the written regions, unless the VM has a higher one."""
+    """The minimum share of zero pages in the memory that a guest doesn't write to."""
     idle_compression: float = 1.0
     """By how much compression shrinks pages that the guest doesn't write to."""
     busy_compression: float = 1.0
@@ -140,9 +139,9 @@ class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     compression_core_bytes_per_second: float = 300_000_000.0
     """How fast one logical processor of the source compresses memory. An estimate."""
     smb_bytes_per_second: float = 0.0
-    """The maximum speed of one migration over SMB, if past migrations have shown one (0: the full link speed)."""
+    """The maximum speed of one migration over SMB. Past migrations can show it. 0: the full link speed."""
     reserve_bytes_per_second: float = 0.0
-    """How fast the target reserves the VM's memory, which adds to the setup (0: at once)."""
+    """How fast the target reserves the VM's memory, which adds to the setup. 0: at once."""
     smb_multichannel: bool = False
     """Whether a migration over SMB adds the other networks of the same speed to its own."""
     unused_memory_share: float = 1.0
@@ -283,9 +282,9 @@ class FailureRules(msgspec.Struct, frozen=True):
     """Before the cluster service of a node stops, its VMs are live migrated as in a drain (`DrainOnShutdown`); False:
     they are quick migrated."""
     quarantined_share: float = 0.25
-    """Part of the nodes that can be quarantined at a time; one always can. An estimate."""
+    """The share of the nodes that can be quarantined at a time. One always can. An estimate."""
     witness_retry_seconds: float = 900.0
-    """How often a cluster tries to bring a failed witness back (`WitnessRestartInterval`). An estimate."""
+    """How often a cluster retries a failed witness. That is `WitnessRestartInterval`, whose value is an estimate."""
     service_restart_seconds: float = 60.0
     """The delay before Windows restarts a crashed Cluster service. An estimate."""
     hard_affinity_rules: bool = True
@@ -323,7 +322,7 @@ class Profile(msgspec.Struct, frozen=True):
     """`ClusterFunctionalLevel`; 0: the platform has none."""
     failures: FailureRules = FailureRules()
     balanced_at_once: int = 1
-    """VMs that each overloaded node moves away per round of the cluster's own load balancing: an estimate."""
+    """VMs that each overloaded node moves away per round of the cluster's own load balancing. An estimate."""
     desktop_build: int = 0
     """The build of Windows 10 or 11, if it's a desktop: see `desktops.py`. 0: it's Windows Server."""
 

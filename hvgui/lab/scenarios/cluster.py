@@ -266,10 +266,10 @@ def read_profile(root: Table, base: Profile, instead: Profile | None = None) -> 
 
 
 def _overridden(table: Table, record: StructT, **parts: msgspec.Struct) -> StructT:
-    return msgspec.structs.replace(with_given_fields(table, record, *_plain_fields(record)), **parts)
+    return msgspec.structs.replace(with_given_fields(table, record, *plain_fields(record)), **parts)
 
 
-def _plain_fields(record: msgspec.Struct) -> list[str]:
+def plain_fields(record: msgspec.Struct) -> list[str]:
     """Return the record's own fields, excluding nested records and what says which system it is."""
     names = (name for name in record.__struct_fields__ if name not in ("name", "desktop_build"))
     return [name for name in names if not isinstance(getattr(record, name), msgspec.Struct)]

@@ -115,7 +115,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "Y1",
         "The VM is off, or the change is allowed while it runs",
         Handling.REFUSES,
-        "Shut it down, or let the dialog restart it. Narrowing a range again needs that too.",
+        "Shut it down, or let the dialog restart it.",
         codes=("vm-not-off",),
     ),
     Condition(
@@ -216,7 +216,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "Y13",
         "The maximum or the static memory covers the guest's peak demand",
         Handling.WARNS,
-        "Raise it. The maximum that is offered includes the buffer.",
+        "Raise it, with room for the buffer.",
         codes=(DEMAND_ABOVE_LIMIT,),
         fix=_raise_limit,
     ),

@@ -5,10 +5,13 @@ from __future__ import annotations
 import argparse
 import re
 import textwrap
+from collections.abc import Iterator
 
 from hvgui.cli.arguments import add_command
+from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.terminal import EXIT_CODES
 from hvgui.shipped import shipped_folder
+from reference.json_keys import JSON_BLOCK, json_table
 from reference.table import markdown_table
 
 
@@ -24,9 +27,7 @@ def _section(parser: argparse.ArgumentParser) -> str:
     rows = [row for action in parser._actions if (row := _row(action))]
     if rows:
         parts.append(markdown_table(("Argument", "Meaning"), rows))
-    notes = _notes(parser.epilog)
-    if notes:
-        parts.append(f"```text\n{notes}\n```\n")
+    parts.extend(_notes(parser.epilog or ""))
     for action in inner:
         parts.extend(map(_section, action.choices.values()))
     return "\n".join(part for part in parts if part)
@@ -53,7 +54,19 @@ def _sentences(text: str | None) -> str:
     return textwrap.fill(f"{words[0].upper()}{words[1:]}.", 120) + "\n"
 
 
-def _notes(epilog: str | None) -> str:
-    """Return the help text without this machine's paths. Exit codes and examples are on other pages."""
-    notes = re.sub(r"^examples:\n(  .*\n)+", "", (epilog or "").replace(EXIT_CODES, ""), flags=re.MULTILINE).strip("\n")
-    return re.sub(rf",? in {re.escape(str(shipped_folder()))}\S*", "", notes)
+def _notes(epilog: str) -> Iterator[str]:
+    """Yield the paragraphs and tables of the help, without this machine's paths.
+
+    Exit codes, examples and shared keys are on other pages.
+    """
+    notes = epilog.replace(EXIT_CODES, "").replace(SHARED_KEYS, "")
+    notes = re.sub(r"^examples:\n(  .*\n)+", "", notes, flags=re.MULTILINE)
+    notes = re.sub(rf",? in {re.escape(str(shipped_folder()))}\S*", "", notes)
+    for paragraph in JSON_BLOCK.sub(r"\n\n\g<0>\n\n", notes).split("\n\n"):
+        text = paragraph.strip("\n")
+        if block := JSON_BLOCK.match(text):
+            yield json_table(block)
+        elif "\n  " in text:
+            yield f"```text\n{text}\n```\n"
+        else:
+            yield _sentences(text)

@@ -1,4 +1,4 @@
-"""The table of the conditions of the jobs on VMs."""
+"""The tables of the conditions of the jobs on VMs."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from hvgui.requests.conditions.checked import JOBS
 from hvgui.requests.conditions.condition import Handling
 from reference.table import markdown_table
 
+_HEADINGS = ("Condition", "What must hold", "Otherwise, hvgui", "Remedy")
 _HANDLINGS = {
     Handling.REFUSES: "Refuses",
     Handling.WARNS: "Warns",
@@ -16,10 +17,12 @@ _HANDLINGS = {
 
 
 def job_conditions() -> str:
-    """Return one row for each condition."""
-    rows = []
+    """Return a heading and a table for each job."""
+    sections = []
     for job in JOBS:
-        for condition in job.conditions:
-            handling = _HANDLINGS[condition.handling]
-            rows.append((f"{job.job} {condition.key}", condition.holds, handling, condition.remedy))
-    return markdown_table(("Job", "What must hold", "Otherwise, hvgui", "Remedy"), rows)
+        rows = [
+            (condition.key, condition.holds, _HANDLINGS[condition.handling], condition.remedy)
+            for condition in job.conditions
+        ]
+        sections.append(f"## {job.job}\n\n{markdown_table(_HEADINGS, rows)}")
+    return "\n".join(sections)

@@ -6,7 +6,7 @@ from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECKS_BY_SUBJECT
 from reference.table import markdown_table
 
-_HEADINGS = ("Health check", "Affects", "Warns before", "Why jobs stay silent", "Notes")
+_HEADINGS = ("Health check", "Warns before", "Notes")
 _ACTION_WORDS = {
     RequestAction.START: "start or stop",
     RequestAction.SAVE: "save",
@@ -34,10 +34,7 @@ def health_checks() -> str:
     for subject, checks in CHECKS_BY_SUBJECT.items():
         rows = []
         for check in checks:
-            questions = ", ".join(question.value for question in check.changes)
-            if check.doubt:
-                questions += " (unknown)"
             actions = ", ".join(dict.fromkeys(_ACTION_WORDS[action] for action in check.endangers))
-            rows.append((check.title, questions, actions, check.why_silent, check.remark))
+            rows.append((check.title, actions, check.remark))
         sections.append(f"## {subject}\n\n{markdown_table(_HEADINGS, rows)}")
     return "\n".join(sections)

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from contextlib import suppress
-from pathlib import Path
 from types import NoneType
-from typing import Any, TypeVar, get_args, get_origin
+from typing import Any, get_args, get_origin
 
 import msgspec
 
@@ -16,13 +14,12 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.scenarios.fields import choice_names, key_of, read_field
 from hvgui.lab.scenarios.kept_values import KEPT_OF_VM
 from hvgui.lab.scenarios.requests import FIELDS_WITHOUT_KEY, reader_of
-from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
+from hvgui.lab.scenarios.toml_tables import ScenarioError
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.request import Request
+from reference.recording_table import RecordingTable, key_with_format, one_of
 from reference.table import markdown_table
-
-T = TypeVar("T")
 
 _NAMED: dict[object, str] = {
     NodeId: "node",
@@ -49,100 +46,6 @@ _AFTER_THE_FOLDER = {
     "without_memory": "true or false",
 }
 """The keys of `import-vm` other than its folder, which has to exist before they are read."""
-
-
-class RecordingTable(Table):
-    """An empty table that remembers which values it was asked for."""
-
-    def __init__(self) -> None:
-        super().__init__({}, "", ScenarioText(Path(), ""))
-        self.expected_by_key: dict[str, str] = {}
-        self.needed_keys: set[str] = set()
-
-    def _record(self, key: str, expected: str) -> None:
-        if not self.expected_by_key.get(key):
-            self.expected_by_key[key] = expected
-
-    def needed(self, key: str, value: T | None) -> T:
-        """See Table.needed."""
-        self.needed_keys.add(key)
-        return super().needed(key, value)
-
-    def has(self, key: str) -> bool:
-        self._record(key, "")
-        return super().has(key)
-
-    def text(self, key: str) -> str | None:
-        self._record(key, {"volume": "a volume", "switch": "a virtual switch", "slot": '"SCSI 0:3"'}.get(key, "text"))
-        return None
-
-    def is_a_text(self, key: str) -> bool:
-        """See Table.is_a_text: a name or a number."""
-        self._record(key, "a name or a number")
-        return False
-
-    def texts(self, key: str) -> tuple[str, ...] | None:
-        self._record(key, "a list of strings")
-        return None
-
-    def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
-        self._record(key, "a list of lists of strings")
-        return None
-
-    def flag(self, key: str) -> bool | None:
-        self._record(key, "true or false")
-        return None
-
-    def whole(self, key: str, least: int = 0, most: int = 2**31) -> int | None:
-        self._record(key, _range(least, most))
-        return None
-
-    def number(self, key: str, least: float = 0.0, most: float = 1e15) -> float | None:
-        self._record(key, _range(least, most))
-        return None
-
-    def numbers(self, key: str) -> tuple[float, ...] | None:
-        self._record(key, "a list of numbers")
-        return None
-
-    def choice(self, key: str, choices: Mapping[str, Any]) -> Any:
-        self._record(key, "a processor model" if len(choices) > 20 else _one_of(list(choices)))
-        return None
-
-    def size(self, key: str) -> int | None:
-        self._record(key, "a size")
-        return None
-
-    def drive_size(self, key: str, usual_bytes: int) -> int:
-        self._record(key, "a size as sold")
-        return usual_bytes
-
-    def rate(self, key: str) -> float | None:
-        self._record(key, "a rate")
-        return None
-
-    def duration(self, key: str) -> float | None:
-        self._record(key, "a duration")
-        return None
-
-    def table(self, key: str) -> Table | None:
-        self._record(key, "a table")
-        return None
-
-    def tables(self, key: str) -> tuple[Table, ...]:
-        self._record(key, "a list of tables")
-        return ()
-
-
-def _one_of(words: list[str]) -> str:
-    quoted = [f'"{word}"' for word in words]
-    return " or ".join(part for part in (", ".join(quoted[:-1]), quoted[-1]) if part)
-
-
-def _range(least: float, most: float) -> str:
-    if most >= 2**31 - 1:
-        return "a number" if least == 0 else f"a number from {least:g} on"
-    return f"{least:,} to {most:,}"
 
 
 def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
@@ -211,7 +114,7 @@ def _list_of(kind: Any) -> str:
     if kind in _NAMED:
         return f"a list of {_NAMED[kind]}s"
     if kind is not str:
-        return f"a list of {_one_of(list(choice_names(kind)))}"
+        return f"a list of {one_of(list(choice_names(kind)))}"
     return "a list of strings"
 
 
@@ -221,7 +124,7 @@ def request_keys(*subjects: str) -> str:
     return markdown_table(
         ("`do`", "What it does", "Keys"),
         (
-            (f"`{do}`", _first_sentence(kind), "; ".join(_key(key, *rest) for key, rest in keys_of(kind).items()))
+            (f"`{do}`", _first_sentence(kind), _keys_cell(kind))
             for do, kind in sorted(REQUEST_TYPES.items())
             if f"{kind.__module__}.".startswith(modules)
         ),
@@ -233,5 +136,7 @@ def _first_sentence(kind: type[Request]) -> str:
     return text.split(". ")[0].rstrip(".").replace("`", "") + "."
 
 
-def _key(key: str, expected: str, is_needed: bool) -> str:
-    return f"**`{key}`** {expected}" if is_needed else f"`{key}` {expected}"
+def _keys_cell(kind: type[Request]) -> str:
+    return "; ".join(
+        key_with_format(key, expected, is_needed=is_needed) for key, (expected, is_needed) in keys_of(kind).items()
+    )

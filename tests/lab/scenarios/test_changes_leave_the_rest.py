@@ -5,7 +5,6 @@ A key controls the values that differ between two settings of it. All others hav
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
@@ -13,10 +12,13 @@ from pathlib import Path
 import msgspec
 import pytest
 from msgspec.structs import replace
+from reference.recording_table import RecordingTable
 from reference.requests import keys_of
 
 from hvgui import Lab, RefusedError
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.building.samples import sample
+from hvgui.lab.scenarios.cluster import read_cluster
 from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
 from hvgui.lab.scenarios.vms import read_vms
 from hvgui.requests.catalogue import REQUEST_TYPES
@@ -131,8 +133,9 @@ def test_every_optional_key_of_a_setting_is_tried() -> None:
 
 @pytest.mark.checklist
 def test_every_key_of_a_vm_table_is_tried() -> None:
-    page = (RESOURCES / "guide" / "8-reference" / "11-scenario-cluster.md").read_text(encoding="utf-8")
-    rows = [row for row in page.split("\n## ")[1].splitlines() if row.startswith("| `") and "Only for new" not in row]
-    documented = {key for row in rows for key in re.findall(r"`(\w+)`", row.split("|")[1])}
+    root = RecordingTable({"vm": [{"name": "FS01"}]})
+    read_cluster(root, sample("article-lab"), seed=1)
+    ((_, table),) = root.inner_tables
+    changeable = table.expected_by_key.keys() - {"name", "new"}
 
-    assert documented == {key.partition(".")[0] for key in VM_TABLE.values}
+    assert changeable == {key.partition(".")[0] for key in VM_TABLE.values}

@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES, StopRule, profile_named
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.samples import sample
-from hvgui.lab.scenarios.cluster import _plain_fields
+from hvgui.lab.scenarios.cluster import plain_fields
 from hvgui.lab.scenarios.fields import key_of
 from hvgui.lab.scenarios.requests import CancelOf
 from hvgui.lab.scenarios.scenario import End, Scenario, read_scenario
@@ -347,4 +347,4 @@ def profile_keys() -> tuple[str, ...]:
     """Return all keys of a `[profile]` table."""
     profile = profile_named("2008 R2")
     records = (profile.pass_rule, profile.timings, profile, profile.limits, profile.features, profile.failures)
-    return ("base", *(key_of(field) for record in records for field in _plain_fields(record)))
+    return ("base", *(key_of(field) for record in records for field in plain_fields(record)))

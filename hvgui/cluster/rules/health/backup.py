@@ -40,7 +40,7 @@ CHECKS = (
         validate=None,
         endangers=(RequestAction.CHECKPOINT,),
         is_unsimulated=True,
-        remark="In the last week, unless one or a backup has succeeded since",
+        remark="In the last week, unless a checkpoint or a backup has succeeded since",
     ),
     HealthCheck(
         "Broken disk chain",
@@ -59,7 +59,7 @@ CHECKS = (
         changes=MOVES,
         endangers=USE_OF_FILES,
         doubt="the disk chain of {names} may be too long to start",
-        remark="Answers change above 50 files",
+        remark="Above 50 files, the answers on failover and drains are unknown",
         why_silent="A file whose checkpoints weren't read is most likely an ordinary checkpoint.",
     ),
     HealthCheck(
@@ -77,7 +77,8 @@ CHECKS = (
         validate=None,
         changes=(Question.SPACE,),
         listed_as="checkpoints",
-        remark="After 7 days, or one day if a backup has left it. A warning from 100 GB on, or without room to merge.",
+        remark="A checkpoint is old after 7 days, or after one if a backup has left it. It's a warning from 100 "
+        "GB on, or without room to merge.",
         why_silent="A VM runs and moves with them. A merge checks its own room, and Expand refuses a disk with "
         "checkpoints.",
     ),

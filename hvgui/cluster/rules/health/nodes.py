@@ -375,7 +375,7 @@ CHECKS = (
         listed_as="recent errors",
         is_of_nodes=True,
         reads=Topic.RECENT_ERRORS,
-        remark="Once it has caused an error. Reading the policy would write a file on the node.",
+        remark="hvgui can't read the policy, so it only finds this after an error",
     ),
     cluster_check(
         "Clocks differ",
@@ -424,7 +424,7 @@ CHECKS = (
         listed_as="free space on system drives",
         is_of_nodes=True,
         reads=Topic.SYSTEM_SPACE,
-        remark="Less than 10 GB is free, or 30 GB on Azure Local. Below 1 GB, moves there warn.",
+        remark="Less than 10 GB is free, or 30 GB on Azure Local. Moves to the node only warn below 1 GB.",
     ),
     cluster_check(
         "Different system drive letters",
@@ -474,7 +474,7 @@ CHECKS = (
         validate=None,
         endangers=(RequestAction.MOVE_TO,),
         is_unsimulated=True,
-        remark="In the last week. Moves there warn until one has succeeded.",
+        remark="In the last week. Moves to the node warn until one has succeeded.",
         why_silent="A later move there shows that the node works again, and a node that only logged the loss is "
         "usually sound.",
     ),
