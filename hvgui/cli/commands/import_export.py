@@ -79,7 +79,7 @@ def add_import_arguments(parser: argparse.ArgumentParser) -> None:
               machines[] (with --look): name, guid, source, state, vcpus, memory_bytes, generation, guest,
                 integration_components, snapshots, networks, problems (as above), assumed
               machines[].attached[]: name, controller, number, location, size_bytes, kind
-              machines[].disks[]: name, file, kind, size_bytes, file_bytes, parents
+              machines[].disks[]: name, file, kind, size_bytes, file_bytes, parents, is_unread
             For disks from Hyper-V, size, type and parents are imported. Their data isn't used in the simulation.
 
             """
