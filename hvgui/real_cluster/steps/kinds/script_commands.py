@@ -25,6 +25,18 @@ def changing_commands(lines: Iterable[str]) -> list[str]:
     return _find(_CHANGING, lines)
 
 
+def count_changes(script: str) -> int:
+    """Return how many commands of a script may change something. One that is in both branches of an `if` runs once."""
+    count = 0
+    above: list[str] = []
+    for line in code_of(script).splitlines():
+        commands = _CHANGING.findall(line)
+        is_alternative = line.lstrip().startswith("else ") and commands == above
+        count += 0 if is_alternative else len(commands)
+        above = commands
+    return count
+
+
 def forcing_switches(lines: Iterable[str]) -> set[str]:
     """Return the switches that override a guest or a question."""
     return set(_find(_FORCING, lines))

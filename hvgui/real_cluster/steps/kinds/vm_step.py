@@ -33,7 +33,7 @@ from hvgui.exchange.runbook.core.plan import RunbookStep
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepQuestion, StepTrial
 from hvgui.real_cluster.steps.kinds.row_limits import losing_limits
-from hvgui.real_cluster.steps.kinds.script_commands import changing_commands
+from hvgui.real_cluster.steps.kinds.script_commands import count_changes
 from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.readings.vm_facts import (
     RESTARTED,
@@ -251,7 +251,7 @@ class VmStep(KindOfVmStep[Any]):
 
     def keeps_error(self, sent: SentStep) -> bool:
         # A reading doesn't show all that was lost, nor which of several commands have run.
-        return self.loses_something or len(changing_commands([sent.commands])) > 1
+        return self.loses_something or count_changes(sent.commands) > 1
 
 
 def _facts_of_revert(vm: VirtualMachine, before: Cluster, after: Cluster) -> Iterator[StepFact]:
