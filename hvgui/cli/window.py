@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import importlib
 import os
 import sys
 from collections.abc import MutableMapping
@@ -32,14 +33,26 @@ def open_window(opened: str | None, *, follows_this_computer: bool = False) -> i
     # Importing creates many objects and no garbage. The window then collects by itself.
     gc.disable()
     try:
-        from hvgui.gui.shell.import_hook import skip_pyside_import_hook
-
-        skip_pyside_import_hook()
+        _load_qt()
         from hvgui.gui.shell.application import run_window
 
         return run_window(opened, follows_this_computer=follows_this_computer)
     finally:
         gc.enable()
+
+
+def _load_qt() -> None:
+    """Import Qt. Raises BadInputError if it lacks a system library, which a wheel can't bring along."""
+    try:
+        from hvgui.gui.shell.import_hook import skip_pyside_import_hook
+
+        skip_pyside_import_hook()
+        importlib.import_module("PySide6.QtWidgets")
+    except ImportError as error:
+        raise BadInputError(
+            f"can't open the window because Qt can't be loaded ({error}). Install the package that contains what is "
+            "missing, and start hvgui again."
+        ) from None
 
 
 def check_windows_version() -> None:
