@@ -32,8 +32,7 @@ from PySide6.QtCore import QEvent, QSettings
 from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cli.window import draw_off_screen
-from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -43,12 +42,12 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.style.settings import settings
-from hvgui.lab.running.session import Session
 from hvgui.requests.capacity_options import NodesOption
 
 IMAGES = Path(__file__).resolve().parents[2] / "resources" / "guide" / "images"
 _WINDOW = (1180, 740)
-_VM = VmId(0)
+_FIRST_CLICK_SECONDS = 330
+"""A sample opens with five minutes of history, and a reader needs a moment."""
 
 
 def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
@@ -68,32 +67,26 @@ class GuideScene(Scene):
         self._wait(lambda: bool(window.opening_page.first.cards[3].nodes))
         self._settle(200)
         self._take("welcome", window)
-        panes, bridge = self.open_sample("article-lab-4")
-        session = bridge.session
-        session.set_speed(60.0)
-        session.play()
-        self._wait(lambda: self._app.bridge is not None and self._app.bridge.time_ns > 60_000_000_000)
-        session.pause()
-        session.set_speed(1.0)
-        panes.reveal(vm_ref(_VM))
-        self._settle(1500)
-        self._migrate(session)
+        self._take_migration()
         self._take_memory()
 
-    def _migrate(self, session: Session) -> None:
-        self._app.window.services.ask_migration((_VM,), TaskKind.LIVE_MIGRATION, None)
-        dialog = self._app.window.findChild(MigrateDialog)
-        assert dialog is not None  # noqa: S101
+    def _take_migration(self) -> None:
+        """Show the migration that the guide's first page describes, in its second pass."""
+        panes, bridge = self.open_sample(newest_edition("todays-business"))
+        file_server = next(vm for vm in bridge.cluster.vms.values() if vm.name == "FILE01")
+        panes.reveal(vm_ref(file_server.id))
+        self._skip_to(_FIRST_CLICK_SECONDS)
+        dialog = self._open("vm.live-migrate-ask", MigrateDialog)
         self._give_usual_size(dialog)
         self._wait(lambda: dialog.job.forecast.is_current)
         self._settle(1200)
-        session.set_speed(4.0)
+        bridge.session.set_speed(0.5)  # The second pass only lasts a second.
         dialog.buttons.main.click()
         self._wait(lambda: dialog.job.shown_task is not None and dialog.job.shown_task.pass_number > 1)
         self._settle(800)
         self._take("migrating", dialog)
         self._wait(lambda: dialog.job.phase.is_over)
-        session.pause()
+        bridge.session.pause()
         dialog.close()
 
     def _take_memory(self) -> None:
@@ -114,7 +107,9 @@ class GuideScene(Scene):
             self._wait(partial(_has_reached, dialog, dialog.job.times.now_seconds + seconds))
         bridge.session.pause()
         dialog.form.buffer.value = 50
-        self._settle(2500)
+        self._settle(500)
+        self._wait(lambda: dialog.job.forecast.is_current)
+        self._settle(1000)
         self._take("memory", dialog)
         dialog.close()
 
