@@ -57,7 +57,7 @@ class FileCard(QWidget):
             self._icon.show_tone(Ink.ACCENT, "file-plus")
         self._name.setText(file.path.name)
         self._contents.setText(file.contents)
-        self._folder.show_message(tr("In {folder}", folder=file.path.parent))
+        self._folder.show_message(tr("In {folder}", folder=file.path.absolute().parent))
 
 
 class FilePage(AnswerPage):

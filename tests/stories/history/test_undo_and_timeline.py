@@ -36,6 +36,7 @@ from hvgui.gui.model.undo import UndoController
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.widgets.controls import ElidedLabel
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.file.reading import read_lab
 from hvgui.lab.messages.frames import Timeline
@@ -466,6 +467,12 @@ def test_damaged_lab_offers_recovery(story: Story, tmp_path: Path) -> None:
     recovered = tmp_path / "damaged recovered.hvlab"
     story.until(lambda: story.app.session is not None and story.app.session.path == recovered)
     assert story.vm(vm).name == name
+
+
+def test_recovery_names_the_folder_when_the_lab_has_a_relative_path(story: Story, tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    dialog = RecoverDialog(Path("damaged.hvlab"), "It's damaged.", story.window)
+    assert f"In {Path.cwd()}" in [line.whole_text() for line in dialog.findChildren(ElidedLabel)]
 
 
 @pytest.mark.thorough
