@@ -155,7 +155,8 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield ".DESCRIPTION"
     subject, description = runbook.target
     yield f"{subject:<11}{_help_text(description)}"
-    yield f"{runbook.origin:<11}{_help_text(runbook.rehearsed)}, {_help_text(runbook.lab)}"
+    when_and_where = ", ".join(_help_text(text) for text in (runbook.rehearsed, runbook.lab) if text)
+    yield f"{runbook.origin:<11}{when_and_where}"
     yield f"Inventory  {_help_text(runbook.inventory) or 'none (the lab started without an inventory)'}"
     yield f"Forecast   {runbook.duration} in total"
     yield ""
