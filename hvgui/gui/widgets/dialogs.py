@@ -110,15 +110,23 @@ class BottomRow(QFrame):
         # Not red: an incomplete form isn't an error. Invalid values are marked at their fields.
         set_tone(self.reason, Ink.MUTED if is_waiting else None)
 
-    def offer(self, verb: str, *, is_enabled: bool = True, why_not: str = "", is_harmful: bool = False) -> None:
-        """Set the main button of a dialog whose answer gives the reasons. Enter doesn't press a harmful one."""
+    def offer(
+        self, verb: str, *, is_enabled: bool = True, why_not: str = "", is_harmful: bool = False, is_due: bool = True
+    ) -> None:
+        """Set the main button of a dialog whose answer gives the reasons.
+
+        Enter doesn't press one that is harmful or isn't due yet, and such a one doesn't stand out.
+        """
         is_harmful = is_harmful and is_enabled
         if is_harmful:
             verb = anyway(verb)
+        stands_out = is_due and not is_harmful
+        if stands_out != self.main.isDefault():
+            self.main.setDefault(stands_out)
+            self.main.setText("")  # Its font changes, but Qt only measures a button again for another text.
         self.main.setText(verb)
         self.main.setEnabled(is_enabled)
         self.main.setToolTip(why_not)
-        self.main.setDefault(not is_harmful)
 
     def hint(self, sentence: str) -> None:
         """Show a hint instead of the reason while the main button is enabled."""

@@ -72,6 +72,7 @@ def test_one_node_is_patched_without_a_notification(qtbot: QtBot, follow: Follow
     assert f"Patch night: {name} is drained, and 0 of 3 nodes are done." in followed.controls.band.text
     assert dialog.buttons.main.isEnabled(), "Resume is always available."
     assert not dialog.buttons.main.isDefault(), "It only stands out when it's due."
+    plain_width = dialog.buttons.main.sizeHint().width()
 
     followed.window.close()
     leaving = visible_question(followed.app, "leaving steps")
@@ -82,6 +83,7 @@ def test_one_node_is_patched_without_a_notification(qtbot: QtBot, follow: Follow
     night.restarts.begin(name, off_seconds=300)
     night.until_it_says(f"Resume {name}")
     assert dialog.buttons.main.isDefault()
+    assert dialog.buttons.main.sizeHint().width() > plain_width, "Its bold text would be cut off."
     night.confirm()
     night.until_it_says("The patch night ended")
     assert followed.notifications == []

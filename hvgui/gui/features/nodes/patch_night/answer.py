@@ -46,7 +46,7 @@ def _figures(night: WatchedNight, now_ms: int, moment: MomentOf) -> tuple[Figure
     end_ms = outlook_of(night, now_ms).end_ms
     end = clock_time(moment, end_ms)
     planned = clock_time(moment, night.plan.end_ms)
-    label = tr("end, as planned") if end == planned else tr("end, planned for {time}", time=planned)
+    label = tr("end, as planned") if end == planned else tr("end (plan: {time})", time=planned)
     # As a clock shows them, so that the figures agree.
     spare_minutes = night.plan.window_end_ms // 60_000 - end_ms // 60_000
     span = format_minutes(60 * abs(spare_minutes)) if spare_minutes else "0 min"

@@ -137,8 +137,8 @@ class NightDialog(GraphDialog):
         if step is not None:
             template = "&Drain {node}..." if isinstance(step.request, DrainNode) else "Re&sume {node}..."
             why_not = self._why_not(step)
-            self.buttons.offer(tr(template, node=escape_mnemonic(step.node)), is_enabled=not why_not, why_not=why_not)
-            self.buttons.main.setDefault(step.is_due)
+            verb = tr(template, node=escape_mnemonic(step.node))
+            self.buttons.offer(verb, is_enabled=not why_not, why_not=why_not, is_due=step.is_due)
             self.buttons.hint("" if guidance is None or why_not == guidance.instruction.reason else why_not)
         if self._played is not None and self._played == night.present:
             self.buttons.hint(tr("{node} installs its updates, and restarts in a moment.", node=self._played.node))
