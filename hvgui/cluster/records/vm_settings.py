@@ -372,6 +372,10 @@ class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache
     burst_share: float = 0.1
     noise: float = 0.0
     recorded: tuple[float, ...] = ()
+    read_level: float = 0.0
+    """What a recorded load was when its cluster was read."""
+    read_until_seconds: float = 0.0
+    """Until then, a recorded load is `read_level`. A lab begins as it was read, although its clock shows midnight."""
 
     @property
     def usual(self) -> float:
@@ -428,7 +432,17 @@ class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache
     def times(self, ratio: float) -> LoadCurve:
         """Return a copy of the curve with all its values multiplied."""
         recorded = tuple(value * ratio for value in self.recorded)
-        return msgspec.structs.replace(self, level=self.level * ratio, swing=self.swing * ratio, recorded=recorded)
+        return msgspec.structs.replace(
+            self,
+            level=self.level * ratio,
+            swing=self.swing * ratio,
+            recorded=recorded,
+            read_level=self.read_level * ratio,
+        )
+
+    def without_reading(self) -> LoadCurve:
+        """Return the curve so that it follows its pattern from the first second on."""
+        return msgspec.structs.replace(self, read_level=0.0, read_until_seconds=0.0)
 
 
 class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

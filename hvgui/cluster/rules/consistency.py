@@ -480,6 +480,8 @@ def is_valid_curve(curve: LoadCurve) -> bool:
         and -MAX_FIGURE < curve.swing < MAX_FIGURE
         and 0 <= curve.level < MAX_FIGURE
         and 0 <= curve.noise < MAX_FIGURE
+        and 0 <= curve.read_level < MAX_FIGURE
+        and 0 <= curve.read_until_seconds < MAX_FIGURE
         and 0 <= curve.burst_share <= 1
         and all(0 <= value < MAX_FIGURE for value in curve.recorded)
     )

@@ -132,7 +132,7 @@ class Curves:
 
 
 def _highest(curve: LoadCurve) -> float:
-    without_noise = max([abs(curve.level) + abs(curve.swing), *map(abs, curve.recorded)])
+    without_noise = max([abs(curve.level) + abs(curve.swing), abs(curve.read_level), *map(abs, curve.recorded)])
     return without_noise * (1.0 + abs(curve.noise)) * (1.0 + _ROUNDING)
 
 
@@ -166,6 +166,11 @@ class _NoiselessCurves:
         ]
         """The recordings of one period and length, with their rows, as a table with a column for each. Every VM of an
         imported cluster has its own week."""
+        self._read_level = np.array([curve.read_level for curve in curves], dtype=np.float64)
+        self._read_until = np.zeros(len(curves))
+        for row in rows_of(CurveKind.RECORDED).tolist():
+            self._read_until[row] = curves[row].read_until_seconds
+        self._last_read_until = float(self._read_until.max(initial=0.0))
 
     def values(self, seconds: NDArray[np.float64]) -> NDArray[np.float64]:
         """Return a row for each second, with a column for each curve."""
@@ -180,6 +185,9 @@ class _NoiselessCurves:
             values[:, rows] += self._swing[rows] * done
         for period, rows, recorded in self._recorded:
             values[:, rows] = recorded[np.floor(seconds[:, 0] / period).astype(np.int64) % len(recorded)]
+        if self._last_read_until and len(seconds) and seconds.min() < self._last_read_until:
+            is_as_read = (seconds < self._read_until) & (self._read_until > 0.0)
+            values = np.where(is_as_read, self._read_level, values)
         return values
 
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.past_migrations import PastMigrations
+from hvgui.cluster.rules.vms.memory_surplus import with_lasting_surplus
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.imported import ImportedInventory
@@ -30,7 +31,15 @@ _ROUGH_ERROR_SHARE = 0.5
 def finished(imported: ImportedInventory) -> ImportedInventory:
     """Return the cluster calibrated on its past, with the faults in its logs, and with its health in its reading."""
     imported = fitted_to_past(imported)
-    return replace(imported, record=with_health(with_logged_faults(imported.record)))
+    record = with_read_memory(imported.record)
+    return replace(imported, record=with_health(with_logged_faults(record)))
+
+
+def with_read_memory(record: ClusterRecord) -> ClusterRecord:
+    """Return the cluster so that its lab doesn't release memory which the real hosts have left to their guests."""
+    if not record.profile.delays_balloon:
+        return record
+    return replace(record, vms=tuple(map(with_lasting_surplus, record.vms)))
 
 
 def fitted_to_past(imported: ImportedInventory) -> ImportedInventory:

@@ -57,7 +57,7 @@ def with_first_day(record: ClusterRecord, day: date) -> ClusterRecord:
     days = (date.fromisoformat(record.first_day) - day).days if record.first_day else 0
     vms = record.vms
     nodes = record.nodes
-    if days % 7:
+    if days:
         vms = tuple(_with_rotated_loads(vm, days) for vm in vms)
         nodes = tuple(_with_rotated_own_load(node, days) for node in nodes)
     return replace(record, first_day=day.isoformat(), vms=vms, nodes=nodes)
@@ -80,4 +80,6 @@ def _with_rotated_loads(vm: VirtualMachine, days: int) -> VirtualMachine:
 
 def _rotated(curve: LoadCurve, days: int) -> LoadCurve:
     first = -round(days * _DAY_SECONDS / curve.period_seconds) % len(curve.recorded)
+    if curve.read_until_seconds:
+        curve = replace(curve, read_until_seconds=max(0.0, curve.read_until_seconds + days * _DAY_SECONDS))
     return replace(curve, recorded=curve.recorded[first:] + curve.recorded[:first])

@@ -19,6 +19,7 @@ from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.gaps_and_faults.stopped_vm_causes import with_causes
 from hvgui.lab.health.check import with_health
 from hvgui.lab.importing.ongoing_failure import NodeFate, with_ongoing_failure, with_running_timers, without_silence_of
+from hvgui.lab.importing.post_import import with_read_memory
 from hvgui.lab.incidents.imported_logs import with_logged_faults
 from hvgui.real_cluster.following.clock import with_first_day
 
@@ -63,7 +64,7 @@ def record_for_lab(
     if moment is not None:
         record = with_first_day(record, moment.date())
     record = with_causes(_without_work(record))
-    record = with_logged_faults(record)
+    record = with_logged_faults(with_read_memory(record))
     record = with_ongoing_failure(with_running_timers(record, time_ns), fates or {})
     return with_health(without_silence_of(record, fates or ()))
 

@@ -49,6 +49,15 @@ def with_read_surplus(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, surplus=MemorySurplus(lowest_bytes, UNKNOWN_SECOND, first_bytes=vm.assigned_bytes))
 
 
+def with_lasting_surplus(vm: VirtualMachine) -> VirtualMachine:
+    """Return an imported VM so that it keeps its memory, if no hour of its demand explains that much."""
+    settings, demand = vm.memory.settings, vm.load.memory
+    highest_share = max(demand.highest, demand.read_level)
+    if vm.assigned_bytes - target_bytes(highest_share * settings.startup_bytes, settings) <= QUANTUM_BYTES:
+        return vm
+    return with_read_surplus(vm)
+
+
 def surplus_holders(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs whose surplus a node could take back now: its own, and arriving ones that aren't copied yet."""
     vms = (cluster.vms[vm] for vm in cluster.vms_with_surplus_on(node))

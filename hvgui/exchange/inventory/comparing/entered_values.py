@@ -195,7 +195,7 @@ class _Transfers:
         return transfers.get(kind)
 
     def _load(self, name: str, new: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
-        curve: LoadCurve = getattr(old.load, name)
+        curve: LoadCurve = getattr(old.load, name).without_reading()
         if len(curve.recorded) == WEEK_HOURS:
             # A week begins on the lab's first day, and Saturday has to stay Saturday.
             curve = replace(curve, recorded=curve.recorded[self._later_hours :] + curve.recorded[: self._later_hours])

@@ -21,6 +21,7 @@ from hvgui.cluster.records.sources import MEASURED_WEEK, RECORDED_WEEK, Input, O
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS, CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
+from hvgui.cluster.rules.vms.dynamic_memory import target_bytes
 from hvgui.cluster.rules.vms.peak_demand import note_read_demand
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB, format_seconds
@@ -228,7 +229,7 @@ class _GuestLoads:
         load = Load(
             self.cpu.curve(CPU_NOISE, _LEAST_CPU),
             # Noise would make Dynamic Memory work every second of the days until a maintenance window.
-            wanted.curve(0.0, least_share),
+            self._with_read_demand(wanted.curve(0.0, least_share)),
             disk.curve(CPU_NOISE, 0.0 if disk.origin is _NOT_MEASURED else _LEAST_IOPS),
             network.curve(CPU_NOISE),
         )
@@ -236,6 +237,26 @@ class _GuestLoads:
         known = KnownGuest(vm.memory_bytes, round(demand.values.mean()), load.cpu.usual, uptime_seconds, vm.is_running)
         memory = replace(vm.memory, regions=assumed_regions(known), cold_zero_share=assumed_cold_zero_share(known))
         return replace(self._note_highest_reading(demand), load=self._with_disk_operations(load), memory=memory)
+
+    def _with_read_demand(self, week: LoadCurve) -> LoadCurve:
+        """Return a week that keeps the guest's memory as it was read, until the hour of the reading is over.
+
+        A lab's clock begins at the midnight before. With that hour's demand, guests would release memory within
+        seconds, their memory files would shrink, and a job would fit for which the real cluster has no room.
+        """
+        vm = self.vm
+        settings = vm.memory.settings
+        collected = self._measured.collected
+        if collected is None or not (week.recorded and settings.dynamic and vm.is_running):
+            return week
+        usual_bytes = week.recorded[collected.hour] * settings.startup_bytes
+        read_bytes: float = self.listed.quietly().memory("MemoryDemand") or usual_bytes
+        if target_bytes(read_bytes, settings) < vm.assigned_bytes:
+            # The demand was higher a moment ago, as far as the week makes that credible.
+            explaining_bytes = vm.assigned_bytes / (1.0 + settings.buffer_percent / 100.0)
+            read_bytes = max(read_bytes, min(explaining_bytes, week.busiest * settings.startup_bytes))
+        until_seconds = (collected.hour + 1) * HOUR_SECONDS
+        return replace(week, read_level=read_bytes / settings.startup_bytes, read_until_seconds=until_seconds)
 
     def _note_highest_reading(self, demand: _SourcedLoad) -> VirtualMachine:
         """Return the VM with the highest reading of its demand, unless its load has that already."""

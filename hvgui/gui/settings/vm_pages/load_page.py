@@ -148,7 +148,7 @@ def _with_edits(curve: LoadCurve, edits: dict[str, Any]) -> LoadCurve:
     if (level := edits.get("level", mean)) == mean:
         return curve
     recorded = tuple(value * level / mean if mean else level for value in curve.recorded)
-    return replace(curve, level=level, recorded=recorded)
+    return replace(curve.without_reading(), level=level, recorded=recorded)
 
 
 def _source(
