@@ -103,6 +103,43 @@ def test_imported_vm_is_locked_while_its_files_copy_at_storage_speed() -> None:
     assert inconsistencies(one.world.cluster.record()) == ()
 
 
+def _as_read(foreign_bytes: int = 0) -> Lab:
+    """Return a lab of a real cluster. `foreign_bytes` of Volume1 are in files that belong to no VM."""
+    record = storage_record(off())
+    volume, *others = record.volumes
+    volume = replace(volume, used_bytes=volume.used_bytes + foreign_bytes)
+    return Lab(replace(record, volumes=(volume, *others), collected="2026-10-20T10:35"))
+
+
+def test_copy_of_a_real_vm_takes_as_long_as_its_export_and_its_import() -> None:
+    made_up, real = lab(), _as_read()
+    for one in (made_up, real):
+        one.ask(clone())
+        one.until_quiet()
+
+    assert real.ended().ended_ns == pytest.approx(2 * made_up.ended().ended_ns, rel=0.01)
+
+
+def test_export_that_was_read_with_its_volume_is_registered_without_more_space() -> None:
+    empty = _as_read().world.cluster.volumes[VOLUME1]
+    one = _as_read(foreign_bytes=empty.size_bytes - empty.used_bytes - 5 * GIB)  # The export of 10 GB can't fit twice.
+    before = used(one)
+
+    one.ask(ImportVm(machine=machine(), copies=False))
+
+    assert one.ended().state is TaskState.SUCCEEDED
+    assert used(one) == before
+
+
+def test_export_that_came_after_the_reading_adds_to_the_used_space() -> None:
+    one = _as_read(foreign_bytes=GIB)
+    before = used(one)
+
+    one.ask(ImportVm(machine=machine(), copies=False))
+
+    assert used(one) - before == 10 * GIB
+
+
 def test_import_in_place_takes_no_time() -> None:
     one = lab()
     one.ask(ImportVm(machine=machine(), copies=False))

@@ -48,7 +48,8 @@ def test_copy_of_an_unread_file_may_take_as_long_as_a_full_one(tmp_path: Path, k
     lab.run(minutes=10)
     answer = forecast(lab.world, _copy_of(kind, vm), runs=1)
     assert answer.time_range is not None
-    assert answer.time_range.high_seconds == pytest.approx(120 * GB / SLOWEST_BYTES_PER_SECOND, rel=0.1)
+    written_bytes = 120 * GB * (2 if kind == "clone" else 1)  # A clone is exported, and then imported.
+    assert answer.time_range.high_seconds == pytest.approx(written_bytes / SLOWEST_BYTES_PER_SECOND, rel=0.1)
     assert any("can take up to 120 GB" in problem.message for problem in answer.problems)
 
 

@@ -22,7 +22,7 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
@@ -291,6 +291,29 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     assert space.value == format_bytes(known_room(cluster_of(app), StoragePlace(back.disks[0].volume)))
     assert (back.guid, back.adapters, sid_of(back)) == (before.guid, before.adapters, sid_of(before))
     assert dialog.windowTitle() == "Register in place"
+
+
+@pytest.mark.thorough
+def test_files_in_place_need_no_room_on_a_volume_that_was_read_with_them(
+    qtbot: QtBot, furnished: Furnish, exports: Path
+) -> None:
+    record = storage_record(_off(2))
+    free_bytes = MIB // 2  # The export's disk has 1 MB.
+    volumes = tuple(replace(volume, used_bytes=volume.size_bytes - free_bytes) for volume in record.volumes)
+    app = furnished(replace(record, volumes=volumes, collected="2026-10-20T10:35"))
+    dialog = _open(qtbot, app, exports / "VM00")
+    dialog.form.then_start.value = False
+    qtbot.waitUntil(lambda: bool(dialog.form.volumes.options))
+    dialog.form.place.value = StoragePlace(volumes[0].id)
+    qtbot.waitUntil(lambda: bool(dialog.form.plan.blockers))
+
+    dialog.form.copy_in_place.value = True
+    qtbot.waitUntil(lambda: dialog.job.draft.plan.choices.in_place and bool(dialog.answer.brief.figures))
+    assert dialog.answer.brief.figures[-1].value == format_bytes(free_bytes)
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+
+    assert [volume.used_bytes for volume in cluster_of(app).volumes.values()] == [one.used_bytes for one in volumes]
 
 
 @pytest.mark.thorough

@@ -16,7 +16,7 @@ from hvgui.cluster.results.harm import NO_ROOM_MEANWHILE
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, memory_file_place, put_used_bytes
 from hvgui.cluster.rules.vms.domain_controllers import advice_for_twin
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
@@ -271,6 +271,38 @@ def _needs_once_started(cluster: Cluster, incoming: IncomingVm) -> Mapping[Stora
     if shortage(cluster, place, with_file_bytes) is None:
         needs[place] = with_file_bytes
     return needs
+
+
+def places_with_counted_export(cluster: Cluster, incoming: IncomingVm) -> frozenset[StoragePlace]:
+    """Return the places whose used space, as it was read, already has the files that a VM uses in place.
+
+    If less than their size belongs to no VM, the export has arrived after the reading.
+    """
+    if incoming.copies_files or not is_imported(cluster):
+        return frozenset()
+    needs = needs_by_place(cluster, incoming.vm).items()
+    return frozenset(place for place, size_bytes in needs if 0 < size_bytes <= _foreign_bytes(cluster, place))
+
+
+def _foreign_bytes(cluster: Cluster, place: StoragePlace) -> int:
+    """Return how much of a place's used space is taken by files that the lab doesn't know."""
+    use = SpaceLedger(place).use_in(cluster)
+    if use.size is None or not place.is_booked:
+        return 0
+    arriving_bytes = sum(size_bytes for _, size_bytes in use.arriving)
+    return use.size.used_bytes - sum(vm.total_bytes for vm in use.vms) - use.detached_bytes - arriving_bytes
+
+
+def without_counted_export(cluster: Cluster, incoming: IncomingVm) -> Cluster:
+    """Return the cluster on which a VM's files are checked as new ones, so that they don't count twice."""
+    places = places_with_counted_export(cluster, incoming)
+    if not places:
+        return cluster
+    needs = needs_by_place(cluster, incoming.vm)
+    copy = cluster.fork()
+    for place in places:
+        put_used_bytes(copy, place, -needs[place])
+    return copy
 
 
 def peak_bytes(incoming: IncomingVm) -> int:

@@ -167,7 +167,8 @@ def _where_files_go(job: ImportJob) -> str:
     if not places:
         return ""
     if job.draft.plan.choices.in_place:
-        # The lab can't know where the export is in the cluster, or whether the used space includes it already.
+        if any(copy.counted_in for copy in job.draft.plan.copies):
+            return tr("No files are copied. They are assumed to be in the used space of {places}.", places=places)
         return tr("No files are copied. The lab adds them to the used space of {places}.", places=places)
     template = "The files are on {places}." if job.phase is JobPhase.DONE else "The files go to {places}."
     return tr(template, places=places)
