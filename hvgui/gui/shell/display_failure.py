@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from PySide6.QtCore import QMessageLogContext, QtMsgType, qInstallMessageHandler
 
+_IS_LINUX = sys.platform == "linux"
 _NO_DISPLAY_CODE = 2
 _MESSAGE = (
     "hvgui: can't open the window because Qt can't use the display. Check that DISPLAY or WAYLAND_DISPLAY names a "
@@ -20,7 +21,7 @@ _MESSAGE = (
 @contextlib.contextmanager
 def ending_without_display() -> Iterator[None]:
     """Watch Qt's messages while the application is created. Only on Linux can a user mend the display."""
-    if sys.platform != "linux":
+    if not _IS_LINUX:
         yield
         return
     before = qInstallMessageHandler(_print_or_end)
