@@ -191,8 +191,9 @@ def is_quiet(world: World, *, with_repairs: bool = True) -> bool:
     """
     moves_vms = world.procedures or world.recoveries or world.drains or world.returns
     nodes_change = world.silent_nodes or world.booting_nodes or world.unplugged_nodes or world.shutdowns
-    moves_storage = world.volume_moves or world.lun_moves
-    if moves_vms or nodes_change or moves_storage or (with_repairs and pool.is_busy(world)):
+    if moves_vms or nodes_change or world.volume_moves or world.lun_moves:
+        return False
+    if with_repairs and pool.is_busy(world):
         return False
     if any(world.cluster.nodes[node].service in _RECOVERING for node in world.hung_nodes):
         return False

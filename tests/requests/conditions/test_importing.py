@@ -153,7 +153,8 @@ def test_dialog_shows_the_condition(case: Case, lab: Lab, grove: Cluster, export
     else:
         answer = refusal_brief(draft.plan)
     if case.rating is UNKNOWN:
-        assert (answer.rating, answer.remarks) == (Rating.GOOD, ())
+        assert answer.rating is Rating.GOOD
+        assert [remark.text for remark in answer.remarks] == ["It may slow down other VMs."], "As of every import here."
     else:
         assert answer.rating is case.rating
         assert case.said in answer.text

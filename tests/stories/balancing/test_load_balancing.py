@@ -104,8 +104,9 @@ def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, f
     assert [(move.vm, move.target) for move in dialog.list.moves] == [(tip.vm, tip.target)]
     (curve,) = dialog.load_chart.curves
     assert (len(curve.measured[1]), curve.forecast[1][-1]) == (30, tip.source_after)
-    qtbot.waitUntil(lambda: dialog.answer.brief.details[-1].link == "Loads")
-    assert dialog.answer.brief.details[-1].lines[1].startswith("NODE1: processors 9")
+    qtbot.waitUntil(lambda: any(detail.link == "Loads" for detail in dialog.answer.brief.details))
+    (loads,) = (detail for detail in dialog.answer.brief.details if detail.link == "Loads")
+    assert loads.lines[1].startswith("NODE1: processors 9")
     panes = app.window.panes
     assert panes is not None
     assert panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data() == "Overloaded"

@@ -39,7 +39,8 @@ def test_node_tells_its_overload_before_its_failure(qtbot, furnished, vm, troubl
 @pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.add-disk", "file.import-vm", "new-vm.create"])
 def test_growth_of_other_disks_is_only_a_note(qtbot, furnished, command):
-    subject, *neighbors = guest_of(0, 20), guest_of(1, 20), guest_of(2, 20)
+    subject = guest_of(0, 3)  # A copy of over a minute would slow the others down.
+    neighbors = [guest_of(1, 20), guest_of(2, 20)]
     neighbors = [replace(vm, disks=(replace(vm.disks[0], size_bytes=4_000 * GIB),)) for vm in neighbors]
     record = cluster_with(subject, *neighbors).record()
     app = furnished(replace(record, volumes=record.volumes[:1]))

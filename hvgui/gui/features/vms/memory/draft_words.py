@@ -84,7 +84,8 @@ def _led_by_shortage(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) 
     first, *others = shortages
     headline, reason, *explanations = first.lines
     if first.code == DEMAND_ABOVE_LIMIT and len(too_small := _list_too_small(shortages)) > 1:
-        reason, explanations = as_sentence(headline), [reason, *explanations]
+        explanations = [reason, *explanations]
+        reason = as_sentence(headline)
         headline = tr("{vms} will have too little memory", vms=_worst_and_others(too_small))
     words = Brief("", remarks=tuple(others)).with_lead(replace(first, text=headline))
     words = replace(words, outcome=f"{reason} {_describe_other_job(outlook)}".strip())
