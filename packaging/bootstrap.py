@@ -1,4 +1,4 @@
-"""Set up hvgui on this machine and start it, or run its checks. Requires only Python 3.11.
+"""Set up hvgui on this machine and start it, or run its checks. Requires only Python 3.15.
 
 python3 packaging/bootstrap.py run [hvgui ARGUMENTS]          open the window
 python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run the tests, mypy, ruff and the import contracts
@@ -13,8 +13,7 @@ libraries are installed by apt. The exit code is 0 unless something failed.
 # This file uses only syntax that old Python versions can parse, so that they can report what is missing.
 import sys
 
-OLDEST_PYTHON = (3, 11)
-NEWEST_PYTHON = (3, 15)
+PYTHON = (3, 15)
 """PySide6 has no wheels for a newer one."""
 
 
@@ -22,21 +21,22 @@ def _dotted(version):  # type: (tuple[int, ...]) -> str
     return ".".join(map(str, version))
 
 
+def exit_unless_supported():  # type: () -> None
+    """Name the Python that is needed, and exit with 2, unless this is it."""
+    if sys.version_info[:2] == PYTHON:
+        return
+    needed = _dotted(PYTHON)
+    command = ("py -" if sys.platform == "win32" else "python") + needed
+    sys.stderr.write(
+        "hvgui needs Python " + needed + "; this is Python " + _dotted(sys.version_info[:2]) + ". Install Python "
+        + needed + ", and run this with '" + command + "'.\n"
+    )  # fmt: skip
+    sys.exit(2)
+
+
 def main():  # type: () -> int
-    """Check the Python version, then hand over to the code that needs a recent one."""
-    have = _dotted(sys.version_info[:2])
-    oldest = _dotted(OLDEST_PYTHON)
-    newest = _dotted(NEWEST_PYTHON)
-    if sys.version_info < OLDEST_PYTHON:
-        sys.stderr.write("hvgui needs Python " + oldest + " or newer; this is Python " + have + ".\n")
-        return 2
-    if sys.version_info[:2] > NEWEST_PYTHON:
-        command = ("py -" if sys.platform == "win32" else "python") + newest
-        sys.stderr.write(
-            "hvgui needs Python " + oldest + " to " + newest + ", because PySide6 isn't available for Python " + have
-            + ". Install Python " + newest + ", and run this with '" + command + "'.\n"
-        )  # fmt: skip
-        return 2
+    """Check the Python version, then hand over to the code that needs it."""
+    exit_unless_supported()
     from dev_setup.commands import main as run_command  # noqa: PLC0415  an old Python can't parse it
 
     return run_command(sys.argv[1:], __doc__)

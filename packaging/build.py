@@ -1,4 +1,4 @@
-"""Build the frozen program and its installation packages. Requires only Python 3.11.
+"""Build the frozen program and its installation packages. Requires only Python 3.15.
 
 python3 packaging/build.py TARGET ...    deb, run, appimage, windows, zip, macos, wheel, frozen, or all
 python3 packaging/build.py --list        list the targets, and why some can't be built on this machine
@@ -13,7 +13,10 @@ from __future__ import annotations
 
 import sys
 
-from installers.commands import main
+from bootstrap import exit_unless_supported
 
 if __name__ == "__main__":
+    exit_unless_supported()
+    from installers.commands import main  # An old Python can't parse it.
+
     sys.exit(main(sys.argv[1:], __doc__))

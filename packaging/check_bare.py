@@ -1,9 +1,10 @@
-"""Test the README's two commands on a minimal Debian with only python3. Needs root and debootstrap.
+"""Test the README's two commands on a minimal Debian with only Python. Needs root and debootstrap.
 
     python3 packaging/check_bare.py [--folder FOLDER] [--keep] [--bind PATH ...] [--set NAME=VALUE ...]
 
 Builds a chroot, copies the files of this checkout that git tracks into it (as they are on disk), runs both commands
-twice and reports how long each took. The second time shows that the setup is reused, so it runs only a few tests.
+twice and reports how long each took. Debian's own Python is too old, so the chroot gets the one that runs this, which
+must have a folder of its own, as those of pyenv and conda do. The second time shows that the setup is reused, so it runs only a few tests.
 Access to a Debian mirror and a package index depends on the machine: use --bind for paths to mount in the chroot, --set
 for variables and --mirror for a mirror.
 """
@@ -40,12 +41,15 @@ def main() -> int:
     """Build the chroot, run the commands and report. Returns 0 if every command succeeded."""
     arguments = options(__doc__).parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # so that everything gets unmounted
+    python = Path(sys.base_prefix).resolve()
+    if python == Path("/usr"):
+        sys.exit("This Python can't be mounted in the chroot, because it's a part of the system. Use one from pyenv.")
     root = Path(arguments.folder or tempfile.mkdtemp(prefix="hvgui-bare-", dir="/var/tmp"))
-    if not (root / "usr/bin/python3").exists():
-        build(root, arguments.suite, arguments.mirror)
+    if not (root / "usr/bin/env").exists():
+        build(root, arguments.suite, arguments.mirror, "ca-certificates")
     copy_checkout(root)
-    variables = [f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", *arguments.set]
-    with mounted(root, [Path(path) for path in arguments.bind]):
+    variables = [f"PATH={python / 'bin'}:{PATH}", "HOME=/root", "LANG=C.UTF-8", *arguments.set]
+    with mounted(root, [python, *map(Path, arguments.bind)]):
         results = [run_in_chroot(root, verb, variables) for verb in VERBS]
     for result in results:
         print(f"{result.seconds:7.1f} s  exit {result.exit_code}  {result.command}: {result.last_line}")

@@ -1,4 +1,4 @@
-"""Test hvgui on this computer's real Hyper-V, with one tiny VM that it creates and removes. Requires only Python 3.11.
+"""Test hvgui on this computer's real Hyper-V, with one tiny VM that it creates and removes. Requires only Python 3.15.
 
 python packaging/check_hyper_v.py [--folder FOLDER] [--report FILE] [--yes]
 
@@ -19,8 +19,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from dev_setup.commands import prepare
-from dev_setup.console import SetupError
+from bootstrap import exit_unless_supported
 
 
 def main(arguments: list[str]) -> int:
@@ -29,6 +28,10 @@ def main(arguments: list[str]) -> int:
         from hvgui.real_cluster.steps.self_test.command import run_command  # noqa: PLC0415  needs hvgui
 
         return run_command(arguments, __doc__)
+    exit_unless_supported()
+    from dev_setup.commands import prepare  # noqa: PLC0415  an old Python can't parse it
+    from dev_setup.console import SetupError  # noqa: PLC0415
+
     try:
         environment = prepare("", with_libraries=False)
     except SetupError as error:

@@ -224,7 +224,9 @@ def check_installer(wine: Wine) -> None:
     """Freeze the program, try its zip, and follow it from installation to removal, for one user and for all."""
     print_heading("Freezing")
     packages = _empty(wine.project / "dist")
-    wine.run("python", "packaging/build.py", "zip", folder=wine.project, seconds=_LONG_SECONDS, shown=True)
+    # build.py itself would refuse the Python before the required one, which Wine may have.
+    build = "import sys; from installers.commands import main; sys.exit(main(['zip'], ''))"
+    wine.run("python", "-c", build, folder=wine.project / "packaging", seconds=_LONG_SECONDS, shown=True)
     (archive,) = packages.glob("*.zip")
     check_portable_zip(wine, archive)
     build = wine.project / "build"

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import IO
 
-from dev_setup.console import ROOT, SetupError, print_heading
+from dev_setup.console import ROOT, SetupError, print_heading, print_status
 
 PACKAGES = "wine wine64 fonts-wine binutils-mingw-w64-x86-64 nsis"
 """Debian's packages with the tools below."""
@@ -25,6 +25,8 @@ _CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
 _FREEZING = ROOT / "packaging" / "freeze-requirements.txt"
 _MICROSOFT_LIBRARIES = ("ucrtbase", "msvcp140", "msvcp140_1", "msvcp140_2", "vcruntime140", "vcruntime140_1")
 _COLOR_FUNCTIONS = ("OpenColorProfileW", "CloseColorProfile", "GetColorProfileFromHandle", "WcsCreateIccProfile")
+_PYTHON = "python>=3.14,<3.16"
+"""Not every mirror of conda-forge has 3.15 for Windows. The one before it shows what differs on Windows just as well."""
 _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
 """The static checkers, which give the same answer on every system."""
 
@@ -61,8 +63,9 @@ class Wine:
             "WINEPREFIX": str(folder / "prefix"),
             "WINEDEBUG": "-all",
             "WINEDLLOVERRIDES": "mscoree=;mshtml=",
-            "WINEPATH": r"C:\Python311;C:\Python311\Library\bin",
+            "WINEPATH": r"C:\Python;C:\Python\Library\bin",
             "LANG": "C.UTF-8",
+            "PIP_IGNORE_REQUIRES_PYTHON": "1",
             "PYTHONPATH": r"C:\hvgui",
             "PIP_NO_INDEX": "1",
             "PIP_FIND_LINKS": r"C:\wheels",
@@ -156,15 +159,18 @@ class Wine:
 
     def _install_python(self) -> None:
         print_heading("Installing Python and the wheels for Windows")
-        python = self.drive / "Python311"
-        for folder, package in ((python, "python=3.11"), (self._folder / "icu", "icu")):
+        python = self.drive / "Python"
+        for folder, package in ((python, _PYTHON), (self._folder / "icu", "icu")):
             _tool(
                 "micromamba", "create", "-y", "-q", "--platform", "win-64", "-p", folder, "-c", "conda-forge", package
             )
         for unix_folder in ("lib", "bin"):  # 'lib' would hide 'Lib'.
             shutil.rmtree(python / unix_folder, ignore_errors=True)
         pip = (sys.executable, "-m", "pip", "--disable-pip-version-check", "-q")
-        windows = ("--platform", "win_amd64", "--python-version", "3.11", "--only-binary=:all:", "-c", _CONSTRAINTS)
+        (library,) = python.glob("python3[0-9][0-9].dll")
+        version = library.stem.removeprefix("python")
+        print_status(f"It has Python 3.{version[1:]}.")
+        windows = ("--platform", "win_amd64", "--python-version", version, "--only-binary=:all:", "-c", _CONSTRAINTS)
         wheels = self.drive / "wheels"
         needed = _requirements()
         _tool(*pip, "download", *windows, "-d", wheels, *needed, *_freezing_requirements())
@@ -174,7 +180,7 @@ class Wine:
     def _add_missing_libraries(self) -> None:
         """Add what Windows 10 has and Wine 8 lacks. None of it goes into the installer."""
         (self._system / "ucrtbase.dll").unlink()
-        shutil.copy(self.drive / "Python311" / "ucrtbase.dll", self._system)  # numpy calls crealf.
+        shutil.copy(self.drive / "Python" / "ucrtbase.dll", self._system)  # numpy calls crealf.
         icu = self._folder / "icu" / "Library" / "bin"
         (common,) = icu.glob("icuuc[0-9]*.dll")
         (data,) = icu.glob("icudt[0-9]*.dll")
@@ -229,7 +235,7 @@ def _requirements() -> list[str]:
     """Return what hvgui and its tests need. pip evaluates markers for Linux, so it misses Windows-only dependencies."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     for_tests = project["optional-dependencies"]["test"]
-    for_tests = [package for package in for_tests if not package.startswith(_CHECKERS) and "linux" not in package]
+    for_tests = [package for package in for_tests if not package.startswith(_CHECKERS)]
     return [*project["dependencies"], *for_tests, "colorama", "editables"]
 
 

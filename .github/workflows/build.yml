@@ -21,15 +21,13 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, windows-latest, macos-latest]
-        # The oldest Python that hvgui runs on, and the newest that Qt's wheels are for.
-        python: ["3.11", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: ${{ matrix.python }}
+          python-version: "3.15"
       # The tests run the scripts in this PowerShell, and would skip PSScriptAnalyzer if the image lost it.
       - name: Require Windows PowerShell 5.1 and PSScriptAnalyzer
         if: runner.os == 'Windows'
@@ -64,16 +62,16 @@ jobs:
           apt-get update
           apt-get install -y software-properties-common
           add-apt-repository -y ppa:deadsnakes/ppa
-          apt-get install -y python3.14 python3.14-venv python3.14-dev libpython3.14 binutils curl makeself gzip xz-utils \
+          apt-get install -y python3.15 python3.15-venv python3.15-dev libpython3.15 binutils curl makeself gzip xz-utils \
             desktop-file-utils appstream lintian libegl1 libgl1 libxkbcommon0 libdbus-1-3 libfontconfig1 libglib2.0-0
-          ln -s /usr/bin/python3.14 /usr/local/bin/python
+          ln -s /usr/bin/python3.15 /usr/local/bin/python
         env:
           DEBIAN_FRONTEND: noninteractive
       # The packages contain this Python, so it must be one whose fixes are still released for Windows and macOS.
       - uses: actions/setup-python@v6
         if: runner.os != 'Linux'
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       # A job can't wait for one entry of another job's matrix, so these tests run here.
       - name: Run the quick tests
         run: python packaging/bootstrap.py test
@@ -151,7 +149,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - name: Read and change a tiny VM through hvgui
         shell: pwsh
         run: python packaging/check_hyper_v.py --yes --folder $env:RUNNER_TEMP --report hyper-v-check.json

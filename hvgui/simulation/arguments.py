@@ -14,7 +14,7 @@ import os
 import reprlib
 from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 import numpy as np
@@ -24,10 +24,6 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vms.vm_lookup import vm_reference
 from hvgui.cluster.values.units import one_line, parse_bytes
 from hvgui.simulation.errors import WrongArgumentError
-
-_Record = TypeVar("_Record", bound=msgspec.Struct)
-_Kind = TypeVar("_Kind")
-_Function = TypeVar("_Function", bound=Callable[..., object])
 
 _LARGEST = 2**63 - 1
 _LONGEST_FILE_NAME = 255
@@ -121,7 +117,7 @@ def as_size(name: str, value: object) -> int:
     size = value if isinstance(value, str) else python_value(value)
     try:
         return parse_bytes(size if isinstance(size, str) else as_number(name, size))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise wrong_argument(name, value, 'a size such as "256 GB", or a number of bytes') from None
 
 
@@ -173,21 +169,21 @@ def as_path(name: str, value: object) -> Path:
     return Path(text)
 
 
-def as_function(name: str, value: _Function | None) -> _Function | None:
+def as_function[Function: Callable[..., object]](name: str, value: Function | None) -> Function | None:
     """Return a function or None."""
     if value is not None and not callable(value):
         raise wrong_argument(name, value, "a function")
     return value
 
 
-def as_instance(name: str, value: object, kind: type[_Kind], expected: str) -> _Kind:
+def as_instance[Kind](name: str, value: object, kind: type[Kind], expected: str) -> Kind:
     """Return an object of a class."""
     if not isinstance(value, kind):
         raise wrong_argument(name, value, expected)
     return value
 
 
-def as_stored(name: str, record: _Record, kind: type[_Record]) -> _Record:
+def as_stored[Record: msgspec.Struct](name: str, record: Record, kind: type[Record]) -> Record:
     """Return a record as a lab file would give it back: with the types that its fields declare, however deep."""
     try:
         return msgspec.msgpack.decode(msgspec.msgpack.encode(record, enc_hook=_storable), type=kind, strict=False)

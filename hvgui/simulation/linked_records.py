@@ -7,7 +7,7 @@ Their fields hold the engine's own plain values, so they can be encoded like its
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Self, SupportsIndex, TypeVar
+from typing import TYPE_CHECKING, Any, Self, SupportsIndex
 
 import msgspec
 from msgspec.structs import astuple
@@ -219,7 +219,6 @@ class LabPool(_Linked, StoragePool, frozen=True, dict=True):
         return f"Pool of {len(self.drives):,} drives in {len(self.nodes)} nodes: {sizes}{left}"
 
 
-_LinkedRecord = TypeVar("_LinkedRecord", LabVm, LabVolume, LabDrive, LabPool)
 _ENGINE_KINDS: dict[type, type] = {
     LabNode: Node,
     LabVm: VirtualMachine,
@@ -235,7 +234,9 @@ def engine_record(record: Any) -> Any:
     return record if kind is None else kind(*astuple(record))
 
 
-def _linked(kind: type[_LinkedRecord], record: msgspec.Struct, links: Mapping[str, object]) -> _LinkedRecord:
+def _linked[LinkedRecord: (LabVm, LabVolume, LabDrive, LabPool)](
+    kind: type[LinkedRecord], record: msgspec.Struct, links: Mapping[str, object]
+) -> LinkedRecord:
     linked = kind(*astuple(record))
     linked.__dict__.update(links)
     return linked

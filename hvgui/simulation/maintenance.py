@@ -12,7 +12,7 @@ from collections.abc import Iterable, Sequence
 from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -84,7 +84,6 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MAX_SEEDS = 1000
-_Choice = TypeVar("_Choice", bound=enum.Enum)
 
 _REPORTS = OwnFiles()
 
@@ -185,7 +184,7 @@ def _plain_value(key: str, given: object) -> int | bool:
     return as_flag(key, given)
 
 
-def _enum_value(kind: type[_Choice], key: str, given: str | enum.Enum) -> _Choice:
+def _enum_value[Choice: enum.Enum](kind: type[Choice], key: str, given: str | enum.Enum) -> Choice:
     members = {word_of(member): member for member in kind}
     choices = list_names(list(members), len(members), word="or")
     word = word_of(given) if isinstance(given, enum.Enum) else as_string(key, given, choices).lower().replace(" ", "-")

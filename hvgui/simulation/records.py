@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from html import escape
-from typing import Any, Generic, TypeVar, overload
+from typing import Any, overload
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
@@ -12,8 +12,6 @@ from hvgui.cluster.values.units import one_line
 from hvgui.lab.scenarios.toml_tables import suggestion_text
 from hvgui.simulation.arguments import as_vm_reference, is_named_record, python_value, wrong_argument
 from hvgui.simulation.errors import NotInLabError, WrongRequestError
-
-T = TypeVar("T")
 
 MAX_ROWS = 20
 """Maximum rows printed for a long list."""
@@ -36,7 +34,7 @@ class _PrintedColumn:
         return next(cell for known, cell in zip(self._records, self._cells, strict=True) if known is record)
 
 
-class Records(Sequence[T], Generic[T]):
+class Records[T](Sequence[T]):
     """Records at the time when they were requested.
 
     Get one by its position or name: `lab.vms[0]`, `lab.vms["SQL01"]`. A VM is also found by its unique ID.

@@ -45,7 +45,7 @@ class Environment:
         """Return whether the current hvgui, with the extras in `extra` (comma-separated), is installed here."""
         try:
             stamp = json.loads(self._stamp.read_text(encoding="utf-8"))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False
         complete = isinstance(stamp, dict) and stamp.get("state") == _fingerprint()
         return complete and self._is_usable() and (not extra or set(extra.split(",")) <= set(stamp.get("extras", [])))

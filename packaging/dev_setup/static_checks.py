@@ -35,12 +35,6 @@ SYSTEM_MODULES = (
 _IMPORT = re.compile(r"^ *(?:from \S+ import \([^)]*|from \S+ import .*|import .*)", re.MULTILINE)
 
 
-def has_slow_numpy_types(virtual_env: Environment) -> bool:
-    """Return whether an environment has the numpy of the newest Python, with which mypy didn't end in 7 minutes."""
-    folders = ("Lib/site-packages", "lib/python*/site-packages")
-    return any(any(virtual_env.folder.glob(f"{folder}/numpy-2.6.*.dist-info")) for folder in folders)
-
-
 def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str] | None = None) -> list[str]:
     """Run the checks beside each other, print what each one says, and return the titles of those that failed.
 
@@ -63,9 +57,6 @@ def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str] |
         only_dependent = ["--follow-imports", "silent", *system_dependent_files(ROOT)]
         others = (system for system in ("linux", "win32", "darwin") if system != sys.platform)
         checks |= {f"mypy for {system}": [*mypy(system), *only_dependent] for system in others}
-    if has_slow_numpy_types(virtual_env):
-        checks = {title: command for title, command in checks.items() if not title.startswith("mypy")}
-        print_status("mypy is left out, because it takes very long with numpy 2.6. It runs on Python 3.11 to 3.14.")
     print_status(
         "Checking the code with mypy, ruff and the import contracts. The first time, mypy takes a minute or two."
     )

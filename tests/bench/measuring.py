@@ -8,13 +8,11 @@ from __future__ import annotations
 
 import os
 import sys
-from typing import TypeVar
 
 IS_TINY = bool(os.environ.get("BENCH_TINY"))
-_Size = TypeVar("_Size")
 
 
-def sized(full: _Size, tiny: _Size) -> _Size:
+def sized[Size](full: Size, tiny: Size) -> Size:
     """Return the size to measure with."""
     return tiny if IS_TINY else full
 

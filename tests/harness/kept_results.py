@@ -5,19 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from functools import lru_cache, wraps
-from typing import TypeVar
 
-_T = TypeVar("_T")
 _MAX_RESULTS = 64
 _open_patches: list[object] = []
 
 
-def keep_results(function: Callable[..., _T]) -> Callable[..., _T]:
+def keep_results[T](function: Callable[..., T]) -> Callable[..., T]:
     """Return a function that calculates once for equal arguments, except within `calculate_anew`."""
     cached = lru_cache(maxsize=_MAX_RESULTS)(function)
 
     @wraps(function)
-    def call(*arguments: Hashable) -> _T:
+    def call(*arguments: Hashable) -> T:
         return function(*arguments) if _open_patches else cached(*arguments)
 
     return call

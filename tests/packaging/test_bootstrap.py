@@ -374,19 +374,13 @@ def test_setup_failure_is_reported_without_a_traceback(
     assert capsys.readouterr().err == "No network.\n"
 
 
-def test_old_python_is_told_the_required_version(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr(sys, "version_info", (3, 9, 2))
-    script = runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))
-    assert script["main"]() == 2
-    assert capsys.readouterr().err == "hvgui needs Python 3.11 or newer; this is Python 3.9.\n"
-
-
-def test_python_too_new_for_qt_is_told_which_version_to_use(monkeypatch, capsys) -> None:
-    monkeypatch.setattr(sys, "version_info", (3, 16, 0))
-    assert runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))["main"]() == 2
-    assert "PySide6 isn't available for Python 3.16. Install Python 3.15" in capsys.readouterr().err
+@pytest.mark.parametrize("script", ["bootstrap.py", "build.py"])
+@pytest.mark.parametrize("minor", [11, 16])
+def test_another_python_is_told_which_version_to_use(monkeypatch, capsys, script: str, minor: int) -> None:
+    monkeypatch.setattr(sys, "version_info", (3, minor, 2))
+    with pytest.raises(SystemExit, match="2"):
+        runpy.run_path(str(ROOT / "packaging" / script), run_name="__main__")
+    assert capsys.readouterr().err.startswith(f"hvgui needs Python 3.15; this is Python 3.{minor}. Install Python 3.15")
 
 
 def test_old_python_can_parse_the_bootstrap_script() -> None:

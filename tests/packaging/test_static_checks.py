@@ -8,8 +8,7 @@ from pathlib import Path
 
 import pytest
 from dev_setup.console import ROOT
-from dev_setup.environment import Environment
-from dev_setup.static_checks import SYSTEM_MODULES, has_slow_numpy_types, system_dependent_files
+from dev_setup.static_checks import SYSTEM_MODULES, system_dependent_files
 
 
 def test_files_that_reach_the_system_are_chosen(tmp_path: Path) -> None:
@@ -42,9 +41,3 @@ def test_every_standard_module_whose_types_differ_is_listed() -> None:
     imported = set(re.findall(r"^ *(?:import|from) (\w+)", code, re.MULTILINE))
     assert "os" in differing
     assert imported & differing <= set(SYSTEM_MODULES)
-
-
-@pytest.mark.parametrize(("numpy", "is_slow"), [("2.4.6", False), ("2.6.0", True)])
-def test_mypy_is_only_left_out_beside_the_newer_numpy(tmp_path: Path, numpy: str, is_slow: bool) -> None:
-    (tmp_path / "lib" / "python3.15" / "site-packages" / f"numpy-{numpy}.dist-info").mkdir(parents=True)
-    assert has_slow_numpy_types(Environment(tmp_path)) == is_slow

@@ -92,11 +92,10 @@ def test_linux_packages_are_built_on_an_old_c_library(workflow: dict[str, Any]) 
     assert "sudo" not in "".join(step.get("run", "") for step in steps(workflow))
 
 
-def test_the_oldest_and_the_newest_python_are_tested(workflow: dict[str, Any]) -> None:
-    versions = workflow["jobs"]["test"]["strategy"]["matrix"]["python"]
-    (oldest,) = re.findall(r'^requires-python = ">=(.+)"$', (ROOT / "pyproject.toml").read_text(), re.MULTILINE)
-    assert versions[0] == oldest
-    assert len(versions) == 2
+def test_every_job_has_the_required_python(workflow: dict[str, Any]) -> None:
+    (required,) = re.findall(r'^requires-python = ">=(.+)"$', (ROOT / "pyproject.toml").read_text(), re.MULTILINE)
+    options = (step.get("with", {}) for step in steps(workflow))
+    assert {option["python-version"] for option in options if "python-version" in option} == {required}
 
 
 def test_only_a_tag_publishes_a_release_and_with_checksums(workflow: dict[str, Any]) -> None:

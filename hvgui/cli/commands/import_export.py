@@ -8,7 +8,7 @@ import textwrap
 import uuid
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 import msgspec
 from msgspec.structs import replace
@@ -341,10 +341,7 @@ class _HasName(Protocol):
         ...
 
 
-_N = TypeVar("_N", bound=_HasName)
-
-
-def _find_by_name(kind: str, name: str, records: Sequence[_N]) -> _N:
+def _find_by_name[N: _HasName](kind: str, name: str, records: Sequence[N]) -> N:
     for record in records:
         if record.name.casefold() == name.casefold():
             return record

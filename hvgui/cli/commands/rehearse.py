@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from itertools import groupby
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -63,7 +63,6 @@ _REQUEST_HEADINGS = (
 _MAX_INCIDENTS = 20
 _MAX_SIMILAR = 3
 
-T = TypeVar("T")
 
 Run = tuple[Profile, Rehearsal]
 _PLATFORM_HEADINGS = ("Platform", "VMs interrupted", "Longest interruption", "Not running at the end")
@@ -348,7 +347,7 @@ def _request_title(outcome: RequestOutcome) -> str:
     return f"{title}: {outcome.source} to {outcome.to}{over}"
 
 
-def _format_optional(value: T | None, form: Callable[[T], str]) -> str:
+def _format_optional[T](value: T | None, form: Callable[[T], str]) -> str:
     return "" if value is None else form(value)
 
 

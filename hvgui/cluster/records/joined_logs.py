@@ -74,7 +74,7 @@ def unpacked_excerpts(packed: bytes) -> tuple[LogExcerpt, ...]:
     try:
         content = zlib.decompressobj().decompress(packed, _MAX_UNPACKED_BYTES)
         return msgspec.msgpack.decode(content, type=tuple[LogExcerpt, ...])
-    except (zlib.error, msgspec.DecodeError, UnicodeDecodeError):
+    except zlib.error, msgspec.DecodeError, UnicodeDecodeError:
         return ()
 
 

@@ -163,7 +163,7 @@ class Reading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         try:
             data = zlib.decompressobj().decompress(self.packed, _MAX_DETAILS_BYTES)
             return msgspec.msgpack.decode(data, type=ReadingDetails)
-        except (zlib.error, msgspec.DecodeError):
+        except zlib.error, msgspec.DecodeError:
             raise ValueError(f"the reading '{self.name}' is damaged") from None
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable
 from functools import wraps
 from operator import attrgetter
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -23,8 +23,6 @@ _KEPT = 3
 """A job's trial asks about the cluster before it, after it, and once that has settled."""
 _ORDINARY_KINDS = (DiskKind.FIXED, DiskKind.DYNAMIC)
 _OTHER_FIELDS = attrgetter(*(name for name in ClusterRecord.__struct_fields__ if name not in ("vms", "volumes")))
-
-_Result = TypeVar("_Result")
 
 
 class _SimilarStates(NamedTuple):
@@ -50,17 +48,17 @@ def _find_similar_states(cluster: Cluster) -> _SimilarStates:
     return next(similar, None) or _SimilarStates(record, {})
 
 
-def remembered_for_node(calculate: Callable[[Cluster, NodeId], _Result]) -> Callable[[Cluster, NodeId], _Result]:
+def remembered_for_node[Result](calculate: Callable[[Cluster, NodeId], Result]) -> Callable[[Cluster, NodeId], Result]:
     """Cache the results of a function that reads no free space, and no files but those of a node's VMs.
 
     Its result must not refer to the cluster, and callers must not modify it.
     """
 
     @wraps(calculate)
-    def look_up(cluster: Cluster, node: NodeId) -> _Result:
+    def look_up(cluster: Cluster, node: NodeId) -> Result:
         known = answers_of_similar_states(cluster)
         vms = tuple(cluster.vms_owned_by(node))
-        result: _Result
+        result: Result
         known_vms, result = known.get((calculate, node), (None, None))
         if known_vms != vms:
             result = calculate(cluster, node)
@@ -70,15 +68,15 @@ def remembered_for_node(calculate: Callable[[Cluster, NodeId], _Result]) -> Call
     return look_up
 
 
-def remembered_for_vm(
-    calculate: Callable[[Cluster, VirtualMachine], _Result],
-) -> Callable[[Cluster, VirtualMachine], _Result]:
+def remembered_for_vm[Result](
+    calculate: Callable[[Cluster, VirtualMachine], Result],
+) -> Callable[[Cluster, VirtualMachine], Result]:
     """Like `remembered_for_node`, for a function that reads no files but those of one VM."""
 
     @wraps(calculate)
-    def look_up(cluster: Cluster, vm: VirtualMachine) -> _Result:
+    def look_up(cluster: Cluster, vm: VirtualMachine) -> Result:
         known = answers_of_similar_states(cluster)
-        result: _Result
+        result: Result
         known_vm, result = known.get((calculate, vm.id), (None, None))
         if known_vm != vm:
             result = calculate(cluster, vm)

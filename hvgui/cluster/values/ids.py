@@ -10,7 +10,7 @@ import enum
 from collections.abc import Iterator
 from functools import reduce
 from operator import or_
-from typing import Any, NewType, TypeVar
+from typing import Any, NewType
 
 import msgspec
 
@@ -21,8 +21,6 @@ SanId = NewType("SanId", int)
 LunId = NewType("LunId", int)
 VolumeId = NewType("VolumeId", int)
 TaskId = NewType("TaskId", int)
-
-R = TypeVar("R", bound=msgspec.Struct)
 
 
 class WordedState(enum.Enum):
@@ -38,7 +36,7 @@ class WordedState(enum.Enum):
         return hash(self._value_)
 
 
-def every_kind(of: type[R]) -> dict[str, type[R]]:
+def every_kind[R: msgspec.Struct](of: type[R]) -> dict[str, type[R]]:
     """Return all subclasses that have been imported, by tag. Classes without a tag are only bases."""
     tags = {subclass: subclass.__struct_config__.tag for subclass in _all_subclasses(of)}
     return {
@@ -48,12 +46,12 @@ def every_kind(of: type[R]) -> dict[str, type[R]]:
     }
 
 
-def any_of(kinds: dict[str, type[R]]) -> Any:
+def any_of[R: msgspec.Struct](kinds: dict[str, type[R]]) -> Any:
     """Return the type that decodes a record of any of these classes."""
     return reduce(or_, kinds.values())
 
 
-def _all_subclasses(kind: type[R]) -> Iterator[type[R]]:
+def _all_subclasses[R: msgspec.Struct](kind: type[R]) -> Iterator[type[R]]:
     for subclass in kind.__subclasses__():
         yield subclass
         yield from _all_subclasses(subclass)

@@ -8,7 +8,7 @@ the last place of the true value.
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:  # The start page needs this module, and is painted before numpy is loaded.
     import numpy as np
@@ -16,7 +16,6 @@ if TYPE_CHECKING:  # The start page needs this module, and is painted before num
 
     _Values = NDArray[np.float64]
 
-_T = TypeVar("_T", float, "_Values")
 
 _LN2_HIGH = 0.693145751953125
 _LN2_LOW = 1.4286068203094172e-06
@@ -29,7 +28,7 @@ _EXPM1 = tuple(1 / math.factorial(n) for n in reversed(range(1, 14)))
 _ATANH = tuple(1 / (2 * n + 1) for n in reversed(range(11)))
 
 
-def _polynomial(coefficients: tuple[float, ...], x: _T) -> _T:
+def _polynomial[T: (float, _Values)](coefficients: tuple[float, ...], x: T) -> T:
     total = x * coefficients[0]
     for coefficient in coefficients[1:-1]:
         total += coefficient

@@ -96,5 +96,4 @@ def shared_volume_folder(path: str) -> str:
 
 
 def _drive_of(path: str) -> str:
-    # Before Python 3.12, PureWindowsPath doesn't take a volume's ID for a drive.
     return ntpath.splitdrive(plain_path(path))[0]

@@ -14,14 +14,12 @@ speeds up one rule, and its first lines say what it caches and which test compar
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 from numpy.typing import NDArray
 
-_Array = TypeVar("_Array", bound=NDArray[Any])
 
-
-def read_only(array: _Array) -> _Array:
+def read_only[Array: NDArray[Any]](array: Array) -> Array:
     """Protect a cached array, which all callers and all copies of a world share."""
     array.flags.writeable = False
     return array

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Self
+from typing import Any, Self
 
 from msgspec.structs import asdict
 
@@ -50,4 +50,5 @@ def with_shortcuts(world: World) -> FastWorld:
     """Return a fast world that takes the place of a plain one."""
     guests = FastGuests(world.guests)
     memory = FastMemory.taking_over(world.memory)
-    return FastWorld(**asdict(world) | {"guests": guests, "memory": memory, "layouts": FastLayoutReader()})
+    parts: dict[str, Any] = asdict(world) | {"guests": guests, "memory": memory, "layouts": FastLayoutReader()}
+    return FastWorld(**parts)

@@ -8,15 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from copy import copy
-from typing import TypeVar
 
 from hvgui.engine.shortcuts import read_only
 from hvgui.engine.state.vm_columns import VmColumns
 
-_Table = TypeVar("_Table", bound=VmColumns)
 
-
-def fork_sharing(table: _Table, shared: Collection[str]) -> _Table:
+def fork_sharing[Table: VmColumns](table: Table, shared: Collection[str]) -> Table:
     """Do what `VmColumns.fork` does, but share some columns instead of copying them."""
     fork = copy(table)
     for name in table.EMPTY_ROW:

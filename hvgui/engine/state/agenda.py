@@ -6,7 +6,7 @@ import enum
 import heapq
 from collections.abc import Callable
 from functools import cache
-from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 import msgspec
 
@@ -15,8 +15,6 @@ from hvgui.engine.state.flows import NEVER
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
-K = TypeVar("K", bound=msgspec.Struct)
-R = TypeVar("R")
 
 HANDLERS: dict[type[msgspec.Struct], Callable[[World, Any], Any]] = {}
 """Handlers by kind.
@@ -140,7 +138,7 @@ def _can_revive(kind: type[AgendaEntry]) -> bool:
     return kind.counts is not AgendaEntry.counts and not kind.has_stamp
 
 
-def handles(kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:
+def handles[K: msgspec.Struct, R](kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:
     """Register a function as the handler of a kind."""
 
     def register(handler: Callable[[World, K], R]) -> Callable[[World, K], R]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 import msgspec
 from msgspec.structs import replace
@@ -117,9 +117,6 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         """Called when the VM is turned off during the procedure."""
 
 
-P = TypeVar("P", bound=Procedure)
-
-
 class ProcedureDue(AgendaEntry, frozen=True, gc=False, tag="procedure"):
     """A procedure's timer has expired."""
 
@@ -136,13 +133,13 @@ class ProcedureDue(AgendaEntry, frozen=True, gc=False, tag="procedure"):
 handles(ProcedureDue)(lambda world, entry: world.procedures[entry.task].timer(world))
 
 
-def keep(world: World, procedure: P) -> P:
+def keep[P: Procedure](world: World, procedure: P) -> P:
     """Save the new state of a procedure."""
     world.procedures[procedure.task] = procedure
     return procedure
 
 
-def keep_until(world: World, procedure: P, seconds: float, order: Class = Class.STEP) -> P:
+def keep_until[P: Procedure](world: World, procedure: P, seconds: float, order: Class = Class.STEP) -> P:
     """Save the new state of a procedure and set its timer, replacing any earlier timer."""
     world.procedures[procedure.task] = procedure = replace(procedure, stamp=procedure.stamp + 1)
     due_ns = world.now_ns + nanoseconds(seconds)

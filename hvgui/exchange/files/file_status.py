@@ -13,7 +13,7 @@ _MISSING_WINDOWS_ERRORS = (21, 123, 1921)
 def path_exists(path: Path) -> bool:
     """Return whether there is anything at a path. Raises OSError if that can't be found out.
 
-    From Python 3.14 on, `Path.exists` also returns False if access is denied or the name is too long. Use this
+    `Path.exists` also returns False if access is denied or the name is too long. Use this
     function before telling the user that a file doesn't exist.
     """
     try:
@@ -46,5 +46,5 @@ def real_path(path: Path) -> Path:
     path = path.absolute()
     try:
         return path.resolve() if path.is_symlink() else path
-    except (OSError, RuntimeError):  # a symlink loop, which opening the file reports
+    except OSError, RuntimeError:  # a symlink loop, which opening the file reports
         return path

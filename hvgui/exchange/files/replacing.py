@@ -60,7 +60,7 @@ def is_write_protected(path: Path) -> bool:
     """
     try:
         mode = path.stat().st_mode
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return stat.S_ISREG(mode) and (not mode & _WRITE_BITS or _denies_writing(path))
 

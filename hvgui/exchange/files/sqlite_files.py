@@ -26,7 +26,7 @@ def is_recording(path: Path) -> bool:
     """Return whether a file is meant to be a recording, by its name or else by its first bytes."""
     try:
         return path.suffix.lower() == RECORDING_SUFFIX or (path.is_file() and has_recording_header(path))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

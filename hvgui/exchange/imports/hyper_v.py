@@ -606,5 +606,5 @@ def saved_bytes(configuration: Path, folder: Path, most_bytes: int) -> int:
             (file.stat().st_size for file in state_files if file.is_file() and file_within(folder, file)), default=0
         )
         return min(size, most_bytes) if size >= MIN_BYTES else 0
-    except (OSError, OutsideFolderError):
+    except OSError, OutsideFolderError:
         return 0

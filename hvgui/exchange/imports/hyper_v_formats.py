@@ -116,7 +116,7 @@ def read_vmcx(path: Path) -> Element:
         check_xml_limits(root, path)
     except _DamageError as error:
         raise ImportRefusedError(f"{path.name[:200]} is damaged: {error}. Export or copy the VM again.") from None
-    except (struct.error, ValueError, IndexError, OverflowError, ImportRefusedError):
+    except struct.error, ValueError, IndexError, OverflowError, ImportRefusedError:
         raise UnreadableError(f"{path.name[:200]} isn't a configuration that hvgui can read.") from None
     return root
 

@@ -253,7 +253,7 @@ def _image(folder: ImportFolder, source: str, kind: str) -> tuple[str, int | Non
     try:
         path = folder.located(source)
         size = None if path is None else _guest_bytes(path, kind)
-    except (OSError, OutsideFolderError, VhdError):
+    except OSError, OutsideFolderError, VhdError:
         size = None
     size_in_whole_sectors = (size or 0) // 512 * 512
     return str(path or ""), size_in_whole_sectors or None

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path, PureWindowsPath
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -38,7 +37,6 @@ from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.create_and_delete import has_generation_2
 from hvgui.requests.vms.import_and_clone import ImportVm, ejection_text, without_role_on_host
 
-_Id = TypeVar("_Id", NodeId, NetworkId)
 _NO_NETWORKS: Mapping[str, NetworkId | None] = {}
 
 _FOREIGN_FORMATS = (SourceFormat.OVF, SourceFormat.LIBVIRT, SourceFormat.PROXMOX)
@@ -354,7 +352,9 @@ class _ImportPlanner:
             migration_networks=tuple(self._ids_named(networks, found_vm.migration_networks, "network")),
         )
 
-    def _ids_named(self, ids_by_name: Mapping[str, _Id], names: tuple[str, ...], kind: str) -> list[_Id]:
+    def _ids_named[Id: (NodeId, NetworkId)](
+        self, ids_by_name: Mapping[str, Id], names: tuple[str, ...], kind: str
+    ) -> list[Id]:
         missing = [name for name in names if name.casefold() not in ids_by_name]
         if missing:
             text = (

@@ -268,7 +268,7 @@ def _snapshots(folder: Path) -> tuple[tuple[Path, Element], ...]:
                 root = read_vmcx(path) if path.suffix.lower() == BINARY else _read_configuration(path)
                 if local_name(root) == "configuration":
                     snapshots.append((path, root))
-        except (ImportRefusedError, OutsideFolderError):
+        except ImportRefusedError, OutsideFolderError:
             continue
     return tuple(snapshots)
 

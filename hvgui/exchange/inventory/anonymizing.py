@@ -835,7 +835,7 @@ def read_key(path: Path) -> NameKey:
         key = msgspec.json.decode(path.read_bytes(), type=NameKey)
     except OSError as error:
         raise InventoryError(f"Can't read the key {path}: {(error.strerror or str(error)).lower()}.") from None
-    except (msgspec.MsgspecError, UnicodeDecodeError):
+    except msgspec.MsgspecError, UnicodeDecodeError:
         key = NameKey("")
     if key.format != KEY_FORMAT:
         raise InventoryError(f"{path.name} isn't an anonymization key. Select another key file.")

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Sequence
-from typing import TypeVar
 
 import msgspec
 import numpy as np
@@ -52,7 +51,6 @@ _UNKNOWN_CODES = VM_PRECISION.codes(np.full((VM_PRECISION.rows, 1), np.nan, np.f
 
 Run = tuple[int, int]
 """A run of items that are copied from the old list: its start and its length."""
-T = TypeVar("T", NodeReading, VmReading, VolumeReading, JobReading)
 
 
 class ReadingDifference(msgspec.Struct, array_like=True, omit_defaults=True, gc=False):
@@ -81,7 +79,9 @@ class ReadingDifference(msgspec.Struct, array_like=True, omit_defaults=True, gc=
 _DECODER = msgspec.msgpack.Decoder(ReadingDifference, strict=False)
 
 
-def _edits(old: tuple[T, ...], new: tuple[T, ...]) -> list[Run | T] | None:
+def _edits[T: (NodeReading, VmReading, VolumeReading, JobReading)](
+    old: tuple[T, ...], new: tuple[T, ...]
+) -> list[Run | T] | None:
     """Return the new items as runs of old ones and added ones, or None if nothing has changed."""
     if old == new:
         return None
@@ -105,7 +105,9 @@ def _end_of(run: Run) -> int:
     return start + length
 
 
-def _edited(old: tuple[T, ...], edits: Sequence[Run | T] | None) -> tuple[T, ...]:
+def _edited[T: (NodeReading, VmReading, VolumeReading, JobReading)](
+    old: tuple[T, ...], edits: Sequence[Run | T] | None
+) -> tuple[T, ...]:
     if edits is None:
         return old
     new: list[T] = []

@@ -122,7 +122,7 @@ def utc_offset_in(full: FullReading, default_minutes: int) -> int:
 def _sections(full: FullReading) -> dict[str, msgspec.Raw]:
     try:
         return msgspec.json.decode(full.inventory.removeprefix(codecs.BOM_UTF8), type=dict[str, msgspec.Raw])
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return {}
 
 
@@ -134,7 +134,7 @@ def _volume_sizes(sections: dict[str, msgspec.Raw]) -> dict[str, int]:
     """Return the size of each Cluster Shared Volume by its name in lower case."""
     try:
         volumes = msgspec.json.decode(sections.get("sharedVolumes", b"null"))
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return {}
     sizes = {}
     for volume in objects_in(volumes, "", Findings()):

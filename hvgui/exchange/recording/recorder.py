@@ -127,7 +127,7 @@ class RecordingWriter:
                 for row in self._rows_of(item):
                     self._waiting.append(row)
                     self._waiting_bytes += len(row.packed)
-            except (ValueError, TypeError, IndexError, OverflowError):
+            except ValueError, TypeError, IndexError, OverflowError:
                 _log.exception("can't record a malformed %s", type(item).__name__)
                 self._why_refused = "a poll is malformed. Report this as a fault of hvgui"
         self._write()

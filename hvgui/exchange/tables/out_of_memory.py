@@ -23,7 +23,7 @@ def check_free_memory(size_bytes: int) -> None:
     try:
         # The pages aren't touched, so this takes no time.
         mmap.mmap(-1, max(1, size_bytes), access=mmap.ACCESS_COPY).close()
-    except (OSError, OverflowError):
+    except OSError, OverflowError:
         raise MemoryError from None
 
 

@@ -214,14 +214,14 @@ class RowReader:
             return [place for place, column_use in further.items() if column_use == use]
 
         for place in columns("processors"):
-            vcpus = list(map(max, vcpus, cells.counts(place)))
+            vcpus = list(map(max, vcpus, cells.counts(place), strict=False))
         for place in columns("more processors"):
-            vcpus = list(map(operator.add, vcpus, cells.counts(place)))
+            vcpus = list(map(operator.add, vcpus, cells.counts(place), strict=False))
         for place in columns("multiply"):
             vcpus = [count * max(1, factor) for count, factor in zip(vcpus, cells.counts(place), strict=True)]
         disks = self._joined_sizes([disks, *(self._sizes(place, DISK) for place in columns("disk"))])
         for place in columns("total"):
-            disks = list(map(_grown_to, disks, cells.sizes(place, DISK)))
+            disks = list(map(_grown_to, disks, cells.sizes(place, DISK), strict=False))
         needed = [self._sizes(place, MEMORY) for place in columns("memory")]
         in_use = [cells.likely_sizes(place, MEMORY) for place in columns("memory in use")]
         added = self._joined_sizes([self._sizes(place, MEMORY) for place in columns("more memory")])

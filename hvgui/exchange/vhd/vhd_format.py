@@ -340,7 +340,7 @@ def _find_ignoring_case(folder: Path, name: str) -> Path:
             for entry in islice(scanned, _MAX_ENTRIES):
                 if entry.name.lower() == name.lower():
                     return folder / entry.name
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return path
     return path
 

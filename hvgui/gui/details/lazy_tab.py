@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.widgets.controls import vbox
 
-_W = TypeVar("_W", bound=QWidget)
 
-
-class LazyTab(QWidget, Generic[_W]):
+class LazyTab[W: QWidget](QWidget):
     """A placeholder that builds its contents on first use. `name` identifies the tab in the settings."""
 
-    def __init__(self, name: str, build: Callable[[QWidget], _W], parent: QWidget) -> None:
+    def __init__(self, name: str, build: Callable[[QWidget], W], parent: QWidget) -> None:
         """`build` gets the parent of the contents."""
         super().__init__(parent)
         self.setObjectName(name)
@@ -27,7 +24,7 @@ class LazyTab(QWidget, Generic[_W]):
         self.setLayout(self._column)
 
     @property
-    def contents(self) -> _W:
+    def contents(self) -> W:
         """What the tab shows."""
         if not self.is_built:
             self._contents = self._build(self)

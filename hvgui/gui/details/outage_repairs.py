@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -29,8 +28,6 @@ from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.network.cluster_networks import HealNetwork, RestoreLink
 from hvgui.requests.storage.sans import RestoreLun, RestorePath, RestoreSan
 
-_Id = TypeVar("_Id")
-_Record = TypeVar("_Record")
 _MAX_CAUSES = 200
 """Only the latest causes are examined. With random failures, one outage can have thousands."""
 
@@ -188,11 +185,11 @@ def _refs_on_san(cluster: Cluster, san: int) -> Iterator[Ref]:
     yield from _refs_on_luns(cluster, [lun for lun in cluster.luns.values() if lun.san == san])
 
 
-def _existing(records: Mapping[_Id, _Record], ids: Iterable[_Id]) -> list[_Record]:
+def _existing[Id, Record](records: Mapping[Id, Record], ids: Iterable[Id]) -> list[Record]:
     return [records[key] for key in ids if key in records]
 
 
-def _first(records: Mapping[_Id, _Record], ids: Iterable[_Id]) -> _Record | None:
+def _first[Id, Record](records: Mapping[Id, Record], ids: Iterable[Id]) -> Record | None:
     return next(iter(_existing(records, ids)), None)
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
@@ -21,8 +21,7 @@ if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
     from hvgui.gui.model.cluster_view import ClusterView
 
-J = TypeVar("J", bound="Job[Any]")
-SentWords: TypeAlias = Callable[[J, "ClusterView | None"], "Brief"]
+type SentWords[J: Job[Any]] = Callable[[J, "ClusterView | None"], "Brief"]
 """Returns a sent job's own words, without the color of its harm."""
 
 
@@ -48,7 +47,7 @@ class OperationKind(msgspec.Struct, frozen=True):
     pages: Pages
 
 
-class JobKind(msgspec.Struct, Generic[J], frozen=True):
+class JobKind[J: Job[Any]](msgspec.Struct, frozen=True):
     """What the window knows of a kind of job without importing it."""
 
     class_name: str

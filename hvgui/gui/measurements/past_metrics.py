@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -32,8 +32,6 @@ _READ_AGAIN_SECONDS = 1800.0
 """A long graph reads the file again this often, or a gap would open between that data and the recent values."""
 _DEBOUNCE_MS = 300
 """Delay before reading, because only the moment where the user stops matters."""
-_K = TypeVar("_K")
-_T = TypeVar("_T")
 
 
 class PastMetrics(QObject):
@@ -111,7 +109,7 @@ class PastMetrics(QObject):
         times, assigned = _joined(_widened(older, vms), _widened(recent, vms))
         return MemoryByVm(times, tuple(vms), assigned)
 
-    def _read(self, futures: dict[_K, Future[_T]], key: _K, ask: Callable[[_K, int, int], Future[_T]]) -> _T | None:
+    def _read[K, T](self, futures: dict[K, Future[T]], key: K, ask: Callable[[K, int, int], Future[T]]) -> T | None:
         """Return the data of one object if it has arrived. The first call asks for it."""
         has_settled = self._query.is_sent or not self._query.is_busy
         if key not in futures and self._until_ns is not None and has_settled:

@@ -12,7 +12,7 @@ import weakref
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 import shiboken6
@@ -52,7 +52,6 @@ UNSEEN_TICK_MS = 1_000
 A frame can hold all samples of this time, so the graphs lose none.
 """
 
-_T = TypeVar("_T")
 _MAX_EXAMINED = 1_000
 _MAX_REPORTED = 200
 """Maximum number of answers reported at once."""
@@ -515,10 +514,10 @@ class Bridge(QObject):
         if done:
             self.answered.emit()
 
-    def _pop_done(self, waiting: list[tuple[Future[Any], _T]]) -> list[tuple[Future[Any], _T]]:
+    def _pop_done[T](self, waiting: list[tuple[Future[Any], T]]) -> list[tuple[Future[Any], T]]:
         """Remove and return the futures that are done. Of thousands, the oldest ones are enough for one tick."""
-        done: list[tuple[Future[Any], _T]] = []
-        remaining: list[tuple[Future[Any], _T]] = []
+        done: list[tuple[Future[Any], T]] = []
+        remaining: list[tuple[Future[Any], T]] = []
         has_more = len(waiting) > _MAX_EXAMINED
         for entry in waiting[:_MAX_EXAMINED]:
             if len(done) < _MAX_REPORTED and entry[0].done():

@@ -11,7 +11,7 @@ import zlib
 from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -54,7 +54,6 @@ from hvgui.lab.incidents.tracked_incidents import Incident, Outage
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
 from hvgui.requests.verdicts.assessment import assess
 
-_T = TypeVar("_T")
 REFRESH_MS = 200
 _UNSEEN_REFRESH_MS = 5_000
 """While nobody sees the views, only Health and the notifications wait for a refresh."""
@@ -561,7 +560,7 @@ class Incidents(QObject):
         """The incidents up to the moment that is shown."""
         return self._bridge.incidents
 
-    def of_outage(self, ask: Callable[[Cluster, Outage, set[VmId]], _T], outage: Outage) -> _T:
+    def of_outage[T](self, ask: Callable[[Cluster, Outage, set[VmId]], T], outage: Outage) -> T:
         """Return the cached result of a function of the outage and the unavailable VMs.
 
         It is recomputed only after these change, because it may examine thousands of VMs.
@@ -573,7 +572,7 @@ class Incidents(QObject):
             self._known.clear()
         if ask not in self._known:
             self._known[ask] = self._paced(lambda: ask(self._bridge.cluster, outage, self.unavailable))
-        answer: _T = self._known[ask]
+        answer: T = self._known[ask]
         return answer
 
     def assessment(self) -> Assessment:
@@ -583,7 +582,7 @@ class Incidents(QObject):
             self._is_assessment_old = False
         return self._assessment
 
-    def _paced(self, work: Callable[[], _T]) -> _T:
+    def _paced[T](self, work: Callable[[], T]) -> T:
         """Return the result of some work. If it was slow, cached results are kept for a while."""
         began = time.thread_time()
         result = work()

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
 
-T = TypeVar("T")
 
-
-def result_if_ready(future: Future[T] | None) -> T | None:
+def result_if_ready[T](future: Future[T] | None) -> T | None:
     """Return the result of a future, or None if it's pending, was canceled or has failed."""
     if future is None or not future.done() or future.cancelled() or future.exception() is not None:
         return None

@@ -9,12 +9,9 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import CancelledError, Future
-from typing import TypeVar
 
 from hvgui.lab.messages.errors import fail_future, resolve_future
 from hvgui.lab.workers.pacing import DutyCycle
-
-_T = TypeVar("_T")
 
 MAX_VMS_ON_THREAD = 500
 """A thread answers before a process has even started, but a long calculation on it would slow the window down."""
@@ -29,9 +26,9 @@ class _Queue:
     last: threading.Thread | None = None
 
 
-def ask_on_thread(question: Callable[[GiveWay], _T]) -> Future[_T]:
+def ask_on_thread[T](question: Callable[[GiveWay], T]) -> Future[T]:
     """Start calculating an answer from data that the window won't change. Canceling it never waits."""
-    answer: Future[_T] = Future()
+    answer: Future[T] = Future()
     arguments = (question, answer, _Queue.last)
     thread = threading.Thread(target=_calculate, args=arguments, name="hvgui-question", daemon=True)
     thread.start()
@@ -45,7 +42,7 @@ def wait_for_questions() -> None:
         _Queue.last.join()
 
 
-def _calculate(question: Callable[[GiveWay], _T], answer: Future[_T], before: threading.Thread | None) -> None:
+def _calculate[T](question: Callable[[GiveWay], T], answer: Future[T], before: threading.Thread | None) -> None:
     if before is not None:
         before.join()
     rest = DutyCycle(time.thread_time)  # By the wall clock, it would pause for many seconds on a busy computer.

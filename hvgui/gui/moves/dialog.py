@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
@@ -17,10 +17,8 @@ from hvgui.gui.moves.view import MovesView
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.graph_dialog import WIDTH_FOR_CARDS
 
-J = TypeVar("J", bound=Job[Any])
 
-
-class MovesDialog(JobDialog[J]):
+class MovesDialog[J: Job[Any]](JobDialog[J]):
     """Connects the list with the view, and opens the migration of a VM."""
 
     min_opening_width = WIDTH_FOR_CARDS

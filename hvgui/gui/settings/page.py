@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from typing import Any, ClassVar, Generic, TypeVar
+from typing import Any, ClassVar
 
 from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox, QComboBox, QFrame, QGridLayout, QLabel, QSlider, QWidget
@@ -35,14 +35,12 @@ _CAPTION_WIDTH = 136
 _GAP = 12
 _ROW_HEIGHT = 30
 
-R = TypeVar("R")
-T = TypeVar("T")
 Row = Setting[Any] | QWidget
 
 _MOVED_BY_WHEEL = (QAbstractSpinBox, QComboBox, QSlider)
 
 
-class SettingsPage(FormPage, Generic[R]):
+class SettingsPage[R](FormPage):
     """A page of the Settings window. A subclass adds cards in `build`, and returns requests from `requests_for`.
 
     A value declared with `setting` is read from the records, and follows them. A plain field keeps the value that it
@@ -127,7 +125,7 @@ class SettingsPage(FormPage, Generic[R]):
         return next(map(str, blockers(request.check(self.cluster))), "")
 
     # Content
-    def setting(
+    def setting[T](
         self,
         field: Field[T],
         change_name: str,
@@ -173,7 +171,7 @@ class SettingsPage(FormPage, Generic[R]):
         else:
             self.add_rows((card,))
 
-    def _as_built(self, field: Field[T]) -> Setting[T]:
+    def _as_built[T](self, field: Field[T]) -> Setting[T]:
         setting = Setting.as_built(field)
         setting.is_unread = self.is_unread
         return setting
@@ -251,7 +249,7 @@ class SettingsPage(FormPage, Generic[R]):
         """Return the names of the changed values."""
         return tuple(setting.change_name for setting in self.settings if setting.is_changed)
 
-    def changed_value(self, field: Field[T]) -> T | None:
+    def changed_value[T](self, field: Field[T]) -> T | None:
         """Return the value of a field if the user has changed it, and otherwise None."""
         if any(setting.field is field and setting.is_changed for setting in self.settings):
             return field.value

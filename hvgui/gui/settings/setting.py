@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from itertools import repeat
 from operator import ne
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, cast
 
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import (
@@ -30,7 +30,6 @@ from hvgui.gui.widgets.forms.choices import ChoiceButtons
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.lists import CheckList
 
-T = TypeVar("T")
 _PADDING = 16
 
 DIFFERENT_VALUES = "Different values"
@@ -39,7 +38,7 @@ _REAL_MINIMUM = "least before"
 _REAL_MINIMUM_TEXT = "text of least before"
 
 
-class Setting(Generic[T]):
+class Setting[T]:
     """A field that shows a value of the records, and follows the cluster until the user changes it.
 
     If several objects differ, or the value wasn't read, the field is blank, and the objects keep their values.

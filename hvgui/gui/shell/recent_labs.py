@@ -113,7 +113,7 @@ def last_saved_text(path: str) -> str:
     """Return `2 hours ago`, or an empty string if the file no longer exists."""
     try:
         changed = Path(path).stat().st_mtime
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
     return ago(time.time() - changed)
 

@@ -52,6 +52,6 @@ def _output_of(program: str, *arguments: str) -> str:
 
     try:
         process = subprocess.run([path, *arguments], capture_output=True, text=True, timeout=_MAX_SECONDS, check=False)  # noqa: S603  fixed arguments
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return ""
     return process.stdout.strip()

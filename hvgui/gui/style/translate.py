@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import partial
 from types import MappingProxyType
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QCoreApplication
 
 if TYPE_CHECKING:
     from hvgui.cluster.releases.profiles import Profile
-
-K = TypeVar("K")
 
 
 class _Platform:
@@ -50,7 +48,7 @@ def vm_count_text(number: int) -> str:
     return counted(number, "{count} virtual machine", "{count} virtual machines")
 
 
-def translated(texts: Mapping[K, str]) -> dict[K, str]:
+def translated[K](texts: Mapping[K, str]) -> dict[K, str]:
     """Return a table of texts, such as the titles of a list, with each text translated."""
     return {key: tr(text) for key, text in texts.items()}
 

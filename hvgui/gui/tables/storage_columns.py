@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -94,7 +93,6 @@ FILE_TABLE = TableKind(
     empty="No detached disks. All virtual disk files are attached to virtual machines.",
 )
 
-_T = TypeVar("_T")
 _AttachedDisk = tuple[VirtualMachine, VirtualDisk]
 _LUN_LOOKS = RowLooks(lambda lun: Ref(Kind.LUN, lun.id))
 _VOLUME_LOOKS = RowLooks(lambda volume: Ref(Kind.VOLUME, volume.id))
@@ -144,12 +142,12 @@ def _is_lun_use_assumed(view: ClusterView, lun: Lun) -> bool:
     return any(rests_on_stand_in(cluster, vm, Input.DISK_SIZES, Input.VM_MEMORY) for vm in vms)
 
 
-def _used_column(
-    share_of: Callable[[ClusterView, _T], float | None], is_assumed: Callable[[ClusterView, _T], bool]
+def _used_column[T](
+    share_of: Callable[[ClusterView, T], float | None], is_assumed: Callable[[ClusterView, T], bool]
 ) -> Column:
     """Return the column that shows how full a volume or a LUN is."""
 
-    def tint(view: ClusterView, record: _T) -> Rating | None:
+    def tint(view: ClusterView, record: T) -> Rating | None:
         rating = rating_of_share(share_of(view, record) or 0.0)
         return rating if rating.is_trouble else None
 
@@ -245,10 +243,10 @@ VOLUME_TABLE = TableKind(
 )
 
 
-def _of_pool(value_of: Callable[[ClusterView, PoolVolume], _T]) -> Callable[[ClusterView, Volume], _T | None]:
+def _of_pool[T](value_of: Callable[[ClusterView, PoolVolume], T]) -> Callable[[ClusterView, Volume], T | None]:
     """Turn a function of the pool's record of a volume into a column function of the volume."""
 
-    def value(view: ClusterView, volume: Volume) -> _T | None:
+    def value(view: ClusterView, volume: Volume) -> T | None:
         in_pool = view.cluster.pool.volume(volume.lun)
         return None if in_pool is None else value_of(view, in_pool)
 

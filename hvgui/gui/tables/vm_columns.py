@@ -166,7 +166,7 @@ def _list_memory_in_use(view: ClusterView, vms: Iterable[VirtualMachine]) -> lis
     vms = list(vms)
     demands = _list_sampled("vm_memory_demand_bytes", view, vms)
     if is_imported(view.cluster):  # No other lab has stand-ins.
-        demands = list(map(partial(_known_demand, view), vms, demands))
+        demands = list(map(partial(_known_demand, view), vms, demands, strict=False))
     sizes = []
     for vm, demand_bytes in zip(vms, demands, strict=True):
         size_bytes = _assigned_bytes(view, vm)

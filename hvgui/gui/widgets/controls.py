@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TypeVar
 
 from PySide6.QtCore import QEvent, QSize, Qt
 from PySide6.QtGui import QAction, QFontDatabase, QFontMetrics, QKeyEvent, QResizeEvent
@@ -31,13 +30,8 @@ from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.theme import set_tone, tone_property
 from hvgui.gui.style.translate import tr
 
-W = TypeVar("W", bound=QWidget)
-
 Margins = int | tuple[int, int, int, int]
 
-L = TypeVar("L", bound=QLabel)
-
-B = TypeVar("B", bound=QBoxLayout)
 
 TextWithTone = str | tuple[str, Tone | None]
 """A text, or a text with its tone."""
@@ -76,7 +70,7 @@ def vbox(*parts: Part, spacing: int | None = None, margins: Margins | None = Non
     return _add_parts(QVBoxLayout(), parts, spacing, margins)
 
 
-def _add_parts(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margins | None) -> B:
+def _add_parts[B: QBoxLayout](box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margins | None) -> B:
     if spacing is not None:
         box.setSpacing(spacing)
     if isinstance(margins, int):
@@ -110,7 +104,7 @@ def grid_layout(
     return grid
 
 
-def with_name(widget: W, name: str, accessible_name: str = "") -> W:
+def with_name[W: QWidget](widget: W, name: str, accessible_name: str = "") -> W:
     """Set a widget's object name, and the name for screen readers if it has no caption."""
     widget.setObjectName(name)
     if accessible_name:
@@ -193,7 +187,7 @@ def progress_bar(parent: QWidget | None, name: str = "progress") -> QProgressBar
     return bar
 
 
-def selectable(label: L) -> L:
+def selectable[L: QLabel](label: L) -> L:
     """Let the user select and copy the text of a label, and return it."""
     label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
     return label
@@ -311,7 +305,7 @@ class Explanation(WrappedLabel):
             return
         try:
             result = self._source()
-        except (ValueError, LookupError):
+        except ValueError, LookupError:
             result = ""
         text, tone = (result, None) if isinstance(result, str) else result
         self.setText(text)

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Signal
 
@@ -19,8 +19,6 @@ if TYPE_CHECKING:
     from hvgui.exchange.vhd.writing import Watch
     from hvgui.gui.model.bridge import Bridge
 
-_T = TypeVar("_T")
-_Data = TypeVar("_Data")
 _POLL_MS = 60
 
 FileJob = Callable[["Watch"], str]
@@ -163,11 +161,11 @@ class FileWork(BackgroundWork):
         self.ended.emit(error_sentence(error), False)
 
 
-def calculate_for(
+def calculate_for[Data, T](
     bridge: Bridge,
-    work: Callable[[_Data, Callable[[float], None]], _T],
-    data: _Data,
-) -> Callable[[Callable[[float], None]], _T]:
+    work: Callable[[Data, Callable[[float], None]], T],
+    data: Data,
+) -> Callable[[Callable[[float], None]], T]:
     """Return a function for a `BackgroundWork` that takes a progress callback, and does work that loads the lab.
 
     A large lab is loaded in a process, because decoding it on a thread would hold the window.

@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import TypeVar
 
 import msgspec
 
@@ -42,7 +41,6 @@ Watcher = Callable[[Cluster], None]
 
 MoveWatcher = Callable[[int, int, int], None]
 """Called with how many moves have ended, how many there are, and the lab's clock (ns)."""
-_T = TypeVar("_T")
 
 
 class UnattendedLab:
@@ -67,7 +65,7 @@ class UnattendedLab:
             return Brief("", Rating.BAD)  # Their receipts say why.
         return judge_forecast(forecast)
 
-    def _await(self, answer: Future[_T]) -> _T:
+    def _await[T](self, answer: Future[T]) -> T:
         while not answer.done():
             if not self._session.work() and not answer.done():
                 raise LabError(self._crash_message)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from pathlib import Path
-from typing import Self, TypeVar
+from typing import Self
 
 import msgspec
 
@@ -19,7 +19,6 @@ from hvgui.requests.health.report import HealthFinding
 TERMINAL = "terminal"
 """The reader that stands for whoever runs the command. It never takes news away from an address."""
 _SAME_BEGINNING_MS = 120_000
-_Kept = TypeVar("_Kept")
 
 
 class ToldIncident(msgspec.Struct, frozen=True):
@@ -96,11 +95,11 @@ def reported_path(recording: Path) -> Path:
     return recording.with_name(f"{recording.name}-reported")
 
 
-def load_kept(path: Path, kind: type[_Kept]) -> _Kept | None:
+def load_kept[Kept](path: Path, kind: type[Kept]) -> Kept | None:
     """Return what `save_kept` has written. None: the file is missing or damaged, so that news are rather repeated."""
     try:
         return msgspec.json.decode(path.read_bytes(), type=kind)
-    except (OSError, ValueError, msgspec.DecodeError):
+    except OSError, ValueError, msgspec.DecodeError:
         return None
 
 

@@ -47,7 +47,7 @@ def _set_foreign_log_aside(path: Path) -> str:
     try:
         if not has_foreign_log(path):
             return ""
-    except (sqlite3.Error, UnicodeError):  # reading the file reports the reason
+    except sqlite3.Error, UnicodeError:  # reading the file reports the reason
         return ""
     new_names: list[str] = []
     for log in log_paths(path):

@@ -155,7 +155,7 @@ def _is_lab(draft: Path) -> bool:
         return True
     try:
         check_header(draft)
-    except (ForeignFileError, NewerLabError):
+    except ForeignFileError, NewerLabError:
         return False
     except LabError:
         return True

@@ -276,7 +276,7 @@ def title_of(request: bytes, cluster: Cluster | None) -> str:
     if cluster is not None:
         try:
             return str(decoded.title(cluster))
-        except (LookupError, AttributeError):
+        except LookupError, AttributeError:
             pass
     return str(decoded.__struct_config__.tag)
 

@@ -171,7 +171,9 @@ class _Fit:
         blackout_errors = _weigh_false_blackouts(blackouts.reshape(len(candidates), -1), migrations)
         self._copying = seconds.reshape(len(candidates), -1) - usual_setup
         """The seconds without the setup, by candidate and migration."""
-        self._errors = np.array(list(map(self._summed_errors, candidates, self._copying, blackout_errors)))
+        self._errors = np.array(
+            list(map(self._summed_errors, candidates, self._copying, blackout_errors, strict=False))
+        )
         """By candidate, setup time and fold."""
 
     def _summed_errors(self, candidate: _Candidate, copying: Column, blackout_errors: Column) -> Column:

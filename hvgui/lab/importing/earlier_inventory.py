@@ -44,7 +44,7 @@ def with_parts_of_lab(imported: ImportedInventory, path: Path, lab: ClusterRecor
     try:
         old_inventory = _inventory_without_guesses(old_record, lab_reading.date)
         return read_inventory(path, content=merged_inventory(old_inventory, path.read_bytes()))
-    except (OSError, InventoryError):
+    except OSError, InventoryError:
         return imported  # The file is gone, or the old parts contradict the new ones. The gaps stay.
 
 

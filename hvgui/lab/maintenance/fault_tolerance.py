@@ -162,7 +162,7 @@ class CanLoseWatcher(Silent):
             is_due = self._has_free_memory_changed()
         seen = (cluster.maintenance, cluster.pool, _is_failing_over(world))
         # Records never change, so comparing their identities is enough.
-        if not (self._has_cluster_event or is_due or any(map(is_not, seen, self._seen))):
+        if not (self._has_cluster_event or is_due or any(map(is_not, seen, self._seen, strict=False))):
             return
         self._has_cluster_event, self._seen = False, seen
         if _situation(world) != self._situation:

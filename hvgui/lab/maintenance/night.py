@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Sequence
 from functools import lru_cache
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -39,10 +39,9 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import node_name
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 
-_T = TypeVar("_T")
 Job = Callable[[World, Pause], Any]
 """Work for another process. It gets the world at the window's start, and must not change it."""
-Rounds = Generator[Sequence[Job], list[Any], _T]
+type Rounds[T] = Generator[Sequence[Job], list[Any], T]
 """Yields jobs that can run at the same time, and gets their results in the same order."""
 
 AFTERMATH_NS = 30 * MINUTE_NS

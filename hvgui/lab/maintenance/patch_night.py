@@ -55,7 +55,7 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
             steps.allow(_STEPS_OF_NIGHT)
             risks = risks_of(start, steps.take, choices=choices)
             findings = worst_first((*findings, *risk_findings(start.cluster, choices, risks)))
-    except (PlanError, _TooLongError):
+    except PlanError, _TooLongError:
         return None
     return Tried(night.night, findings)
 
@@ -66,7 +66,7 @@ def steps_of_patch_night(world: World, pause: Pause) -> Night | None:
         start, choices = _usual_start(world, lambda _: pause())
         steps = _StepBudget(_STEPS_OF_NIGHT, lambda _: pause())
         return steps_of_night(start, choices, steps.take)
-    except (PlanError, _TooLongError):
+    except PlanError, _TooLongError:
         return None
 
 

@@ -16,7 +16,7 @@ from collections.abc import Callable, Collection, Generator, Sequence
 from concurrent.futures import Executor, as_completed
 from contextlib import closing
 from functools import lru_cache, partial
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -66,8 +66,7 @@ from hvgui.lab.workers.process_pool import ProgressCallback, between_steps, shar
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 from hvgui.requests.verdicts.assessment import N_MINUS_1, OF_AVERAGE_LOAD, assess
 
-_T = TypeVar("_T")
-Results = Generator[tuple[int, Any], None, None]
+Results = Generator[tuple[int, Any]]
 """The number and the result of each job, as it ends. Closing it cancels the others."""
 Workers = Callable[[bytes, Sequence[Job]], Results]
 """Runs jobs on a saved state."""
@@ -253,7 +252,7 @@ class Planner:
                 self._report(Stage.RANGE, len(others), len(jobs))
         return forecast
 
-    def _run_rounds(self, stage: Stage, start: bytes, rounds: Rounds[_T]) -> _T:
+    def _run_rounds[T](self, stage: Stage, start: bytes, rounds: Rounds[T]) -> T:
         """Run each round of jobs that a stage yields, send it their results, and return what it returns."""
         done = total = 0
         try:
@@ -269,7 +268,7 @@ class Planner:
                         self._report(stage, done, total)
                 jobs = rounds.send(by_job)
         except StopIteration as end:
-            value: _T = end.value
+            value: T = end.value
             return value
 
     def _publish(self, forecast: MaintenanceForecast) -> MaintenanceForecast:

@@ -16,5 +16,5 @@ def record_as_read(as_read: ClusterAsRead) -> ClusterRecord | None:
         if state:
             return saved_world.restore(state, shortcuts=False).cluster.record()
         return None
-    except (zlib.error, ValueError):
+    except zlib.error, ValueError:
         return None

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import logging
 from concurrent.futures import Future, InvalidStateError
-from typing import TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.requests.core.problems import Problem, no_cluster_problem, warning
@@ -56,7 +55,6 @@ CANCELLED = Problem("cancelled", "The operation was canceled. Nothing was change
 NO_NAME = Problem("no-name", "A branch must have a name.", "Enter at least one character.")
 NAME_TAKEN = Problem("name-taken", "Another branch already has this name.", "Enter another name.")
 
-_T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
 CLOSED = "The lab has been closed."
@@ -123,7 +121,7 @@ def cannot_restore(error: Exception) -> Problem:
     return Problem("past-unreachable", str(error), "The lab stays at the current moment.")
 
 
-def resolve_future(answer: Future[_T], value: _T) -> None:
+def resolve_future[T](answer: Future[T], value: T) -> None:
     """Set the result, unless the future was canceled."""
     try:
         answer.set_result(value)
@@ -131,7 +129,7 @@ def resolve_future(answer: Future[_T], value: _T) -> None:
         _log.debug("an answer came too late")
 
 
-def fail_future(answer: Future[_T], error: BaseException) -> None:
+def fail_future[T](answer: Future[T], error: BaseException) -> None:
     """Set the error, unless the future was canceled."""
     try:
         answer.set_exception(error)

@@ -204,7 +204,7 @@ def _request_name(request: object) -> str:
         return ""
     try:
         return _NAMES.decode(request).do[:MAX_TITLE]
-    except (msgspec.MsgspecError, UnicodeError):
+    except msgspec.MsgspecError, UnicodeError:
         return ""
 
 

@@ -65,7 +65,7 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
     if not real.interrupted and account.ended_ns is not None:
         return _NO_INTERRUPTION
     runs = _play_scripts(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))
-    if account.ended_ns is None and any(map(_is_in_progress, scripts, runs)):
+    if account.ended_ns is None and any(map(_is_in_progress, scripts, runs, strict=False)):
         return _IN_PROGRESS
     advice = _advice(real, scripts, runs, on_progress)
     return replace(advice, cluster_ns=scripts[0].cluster_ns)

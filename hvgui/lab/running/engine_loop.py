@@ -18,7 +18,6 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from pathlib import Path
-from typing import TypeVar
 
 from hvgui.cluster.records.events import Level
 from hvgui.engine.state.world import World
@@ -37,7 +36,6 @@ from hvgui.lab.running.undo import Carrier, UndoHistory, refuse, restore_now
 from hvgui.lab.workers.pacing import QUIET_REST_SECONDS, ProcessorShare
 from hvgui.requests.core.request import Request
 
-_T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
 
@@ -224,7 +222,7 @@ class EngineLoop:
         if self._requests.answer_with(answer, make):
             self.playback.note_request()
 
-    def answer(self, question: Callable[[World], _T], answer: Future[_T]) -> None:
+    def answer[T](self, question: Callable[[World], T], answer: Future[T]) -> None:
         """Answer a question about the simulation that is shown. It mustn't change anything."""
         if not answer.set_running_or_notify_cancel():
             return

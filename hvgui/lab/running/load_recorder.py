@@ -110,7 +110,7 @@ class LoadRecorder:
             return
         forgotten = _points_in(world, seconds[:-WINDOW_SAMPLES])
         in_window = seconds[-WINDOW_SAMPLES:]
-        kept = map(partial(_point, world), in_window[:-1], world.watch.samples[-len(in_window) :])
+        kept = map(partial(_point, world), in_window[:-1], world.watch.samples[-len(in_window) :], strict=False)
         is_judged = world.watch.filled >= WINDOW_SAMPLES
         filled = self._filled if len(self._filled) == len(is_judged) else np.zeros_like(world.watch.filled)
         self._filled = world.watch.filled

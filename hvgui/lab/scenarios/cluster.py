@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -40,10 +39,6 @@ _MIN_RATE = 1000.0
 """The lowest speed that a scenario may set, in bytes per second."""
 _MAX_LINK_RATE = 1e12
 _DEFAULT_SAN_RATE = 400e6
-
-R = TypeVar("R", Node, Network, San)
-
-StructT = TypeVar("StructT", bound=msgspec.Struct)
 
 
 def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: Profile | None = None) -> ClusterRecord:
@@ -114,7 +109,7 @@ def _gpu_shortages(record: ClusterRecord) -> Iterator[str]:
         yield from (problem.message for problem in gpu_problems(cluster, vm, vm.owner))
 
 
-def _read_records(
+def _read_records[R: (Node, Network, San)](
     root: Table, kind: str, records: Sequence[R], read: Callable[[Table, int, R | None], R], *, adding: bool
 ) -> tuple[R, ...]:
     """Return the nodes, networks or SANs after the scenario's tables of that kind have added to or changed them."""
@@ -265,7 +260,7 @@ def read_profile(root: Table, base: Profile, instead: Profile | None = None) -> 
     return profile
 
 
-def _overridden(table: Table, record: StructT, **parts: msgspec.Struct) -> StructT:
+def _overridden[StructT: msgspec.Struct](table: Table, record: StructT, **parts: msgspec.Struct) -> StructT:
     return msgspec.structs.replace(with_given_fields(table, record, *plain_fields(record)), **parts)
 
 

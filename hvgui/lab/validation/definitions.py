@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property, partial
 from itertools import chain, islice
-from typing import TypeVar
 
 import msgspec
 
@@ -36,7 +35,6 @@ from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.verdicts.quorum_findings import no_witness
 
-T = TypeVar("T")
 NOT_KNOWN = "not read"
 """Stands in a listing for a value that the import doesn't have."""
 _ITEMS_BETWEEN_PAUSES = 64
@@ -64,11 +62,11 @@ class ValidatedCluster:
         self.yield_control = yield_control
         self._unknown: dict[Basis, tuple[UnknownFact, ...]] = {}
 
-    def each(self, items: Iterable[T]) -> Iterator[T]:
+    def each[T](self, items: Iterable[T]) -> Iterator[T]:
         """Return the items one by one, and pause from time to time."""
         return chain.from_iterable(self._batches(iter(items)))
 
-    def _batches(self, items: Iterator[T]) -> Iterator[tuple[T, ...]]:
+    def _batches[T](self, items: Iterator[T]) -> Iterator[tuple[T, ...]]:
         while batch := tuple(islice(items, _ITEMS_BETWEEN_PAUSES)):
             self.yield_control()
             yield batch

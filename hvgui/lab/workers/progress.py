@@ -11,7 +11,7 @@ import ctypes
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol
 
 from hvgui.lab.messages.errors import RestoreCanceledError
 
@@ -19,7 +19,6 @@ _PLACES = 8
 """Maximum simultaneous calculations: two running, and some waiting."""
 _NEWS_BYTES = 65_536
 """The room for the news of one calculation."""
-_T = TypeVar("_T")
 
 
 class _Cells(Protocol):
@@ -79,12 +78,12 @@ class SharedProgress:
         self._fractions[place] = fraction
 
 
-class RemoteCalculation(Generic[_T]):
+class RemoteCalculation[T]:
     """The main process's handle on a calculation in another process: its result, its progress, and Cancel."""
 
     def __init__(
         self,
-        future: Future[_T],
+        future: Future[T],
         fraction: Callable[[], float] | None = None,
         cancel: Callable[[], None] | None = None,
         news: Callable[[], bytes] = bytes,

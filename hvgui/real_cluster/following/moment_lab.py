@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -23,8 +22,6 @@ from hvgui.lab.importing.post_import import with_read_memory
 from hvgui.lab.incidents.imported_logs import with_logged_faults
 from hvgui.real_cluster.following.clock import with_first_day
 
-_T = TypeVar("_T")
-
 
 class MomentSimulation:
     """Keeps the simulation of the last moment that was asked about. It belongs to the thread that answers questions."""
@@ -33,7 +30,7 @@ class MomentSimulation:
         self._record: ClusterRecord | None = None
         self._world: World | None = None
 
-    def answer(self, question: Callable[[World], _T], record: ClusterRecord, time_ns: int) -> _T:
+    def answer[T](self, question: Callable[[World], T], record: ClusterRecord, time_ns: int) -> T:
         """Ask about the simulation of a moment. The question mustn't change it."""
         if self._world is None or self._record is not record:
             self._world = world_of_moment(record, time_ns // NANOSECONDS)

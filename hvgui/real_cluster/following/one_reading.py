@@ -90,7 +90,7 @@ def is_current(path: Path, origin: ReadingOrigin, now_ms: int) -> bool:
         if abs(now_ms - polled_ms) > LONGEST_PAUSE_MS or reading.time_ms - full.time_ms > _SETTINGS_AGE_MS:
             return False
         return not read_inventory(path, content=full.inventory).record.gaps.is_partial
-    except (RecordingError, InventoryError):
+    except RecordingError, InventoryError:
         return False
 
 

@@ -74,7 +74,7 @@ class RecordedPast:
             recording = self.recording
             full = with_earlier_nodes(recording.full_reading_at(recording.last_ms), recording)
             return KnownCluster(full, recording.reading_at(recording.last_ms)), import_full_reading(full).record
-        except (RecordingError, InventoryError):
+        except RecordingError, InventoryError:
             return KnownCluster(), ClusterRecord()
 
     def latest_happenings(self) -> Sequence[RecordedEvent]:

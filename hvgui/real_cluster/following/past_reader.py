@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import TypeVar
 
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.errors import RecordingError
@@ -14,8 +13,6 @@ from hvgui.lab.messages.frames import RecordedSpan
 from hvgui.real_cluster.following.past import RecordedPast
 from hvgui.real_cluster.following.session_thread import submit_or_cancel
 from hvgui.real_cluster.following.status_board import StatusBoard
-
-_T = TypeVar("_T")
 
 
 class PastReader:
@@ -27,10 +24,10 @@ class PastReader:
         self._board = board
         self._thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-recording")
 
-    def ask(self, question: Callable[[RecordedPast], _T]) -> Future[_T]:
+    def ask[T](self, question: Callable[[RecordedPast], T]) -> Future[T]:
         """Run a function on this thread. The future may hold a LabError."""
 
-        def answer() -> _T:
+        def answer() -> T:
             if self.recorded is None:
                 name = self._board.status.cluster
                 raise LabError(f"The past of {name} isn't available because it isn't being recorded.")

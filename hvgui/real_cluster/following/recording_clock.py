@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -29,7 +28,6 @@ _REMARKABLE_JUMP_MS = 60_000
 _REMARK_MS = 600_000
 _DURATIONS = frozenset(("elapsed_ms",))
 """All other fields in milliseconds that the parts of a light reading have are moments."""
-_Part = TypeVar("_Part", bound=msgspec.Struct)
 
 
 class RecordingClock:
@@ -181,7 +179,7 @@ def _ahead_after_pause(computer_ms: int, end_ms: int, ahead_before_ms: int) -> i
     return computer_ms - end_ms - _UNKNOWN_PAUSE_MS
 
 
-def _shifted(parts: tuple[_Part, ...], later_ms: int, latest_ms: int) -> tuple[_Part, ...]:
+def _shifted[Part: msgspec.Struct](parts: tuple[Part, ...], later_ms: int, latest_ms: int) -> tuple[Part, ...]:
     moved = []
     for part in parts:
         moments = {}

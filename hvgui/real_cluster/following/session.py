@@ -20,7 +20,6 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -57,7 +56,6 @@ from hvgui.real_cluster.following.status_board import StatusBoard, StatusMessage
 from hvgui.real_cluster.following.window_feed import ShownState, WindowFeed
 
 WAITING_FOR_REPORT = "Waiting for a report that is using the recording"
-_T = TypeVar("_T")
 
 
 @dataclass
@@ -310,14 +308,14 @@ class FollowedSession(ClusterSession):
 
     # Questions
 
-    def _ask_world(self, question: Callable[[World], _T]) -> Future[_T]:
+    def _ask_world[T](self, question: Callable[[World], T]) -> Future[T]:
         return submit_or_cancel(self._reader, partial(self._simulation.answer, question, *self.window.shown))
 
-    def calculate_on_present(self, work: Work[_T]) -> Future[_T]:
+    def calculate_on_present[T](self, work: Work[T]) -> Future[T]:
         """Answer a question about the last reading in a worker, whatever is shown. Only for the session's thread."""
         opening = self.present.moment().opening
         fork = partial(self._simulation.answer, World.fork, opening.record, opening.time_ns)
-        return LongQuestions[_T](self._pool, self._reader).ask(submit_or_cancel(self._reader, fork), work)
+        return LongQuestions[T](self._pool, self._reader).ask(submit_or_cancel(self._reader, fork), work)
 
     def record_for_lab(self, fates: Mapping[NodeId, NodeFate] | None = None) -> Future[ClusterRecord]:
         """Return the cluster for a lab of the moment that is shown, with the fates that the user has chosen."""

@@ -7,12 +7,10 @@ import queue
 import threading
 from collections.abc import Callable
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
-from typing import TypeVar
 
 Action = Callable[[], None]
 _TICK_SECONDS = 1.0
 """The thread wakes up this often without a message, to advance the window's clock."""
-_T = TypeVar("_T")
 
 
 class _State(enum.Enum):
@@ -65,14 +63,14 @@ class SessionThread:
         """Queue an action. Those that haven't begun when the session closes are dropped."""
         self._inbox.put(action)
 
-    def calculate(self, work: Callable[[], _T]) -> Future[_T]:
+    def calculate[T](self, work: Callable[[], T]) -> Future[T]:
         """Run a forecast or a calibration on a second thread, so that no reading waits for it."""
         result = submit_or_cancel(self._calculator, work)
         if self.is_stepped:
             wait((result,))
         return result
 
-    def wake_after(self, result: Future[_T]) -> None:
+    def wake_after[T](self, result: Future[T]) -> None:
         """Have a tick see the result of another thread as soon as it's there."""
         if self.is_stepped:
             wait((result,))
@@ -111,11 +109,11 @@ def _wake() -> None:
     """Do nothing. Posting it ends the thread's wait."""
 
 
-def submit_or_cancel(executor: Executor, work: Callable[[], _T]) -> Future[_T]:
+def submit_or_cancel[T](executor: Executor, work: Callable[[], T]) -> Future[T]:
     """Submit work. After the session has shut the executor down, the future is canceled instead."""
     try:
         return executor.submit(work)
     except RuntimeError:
-        canceled: Future[_T] = Future()
+        canceled: Future[T] = Future()
         canceled.cancel()
         return canceled

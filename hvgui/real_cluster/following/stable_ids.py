@@ -28,7 +28,6 @@ from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 _NewIds = Mapping[object, Mapping[int, int]]
 """For each type of ID, the new number of each old one."""
 _Renumbering = Callable[[Any, _NewIds], Any]
-_Struct = typing.TypeVar("_Struct", bound=msgspec.Struct)
 _KINDS = (NodeId, VmId, VolumeId)
 
 
@@ -103,7 +102,7 @@ class StableIds:
         )
 
 
-def with_ids_of(other: ClusterRecord, value: _Struct, own: ClusterRecord) -> _Struct:
+def with_ids_of[Struct: msgspec.Struct](other: ClusterRecord, value: Struct, own: ClusterRecord) -> Struct:
     """Translate the IDs in a value from those of the cluster `own` to those of the same objects in `other`.
 
     An object that `other` lacks gets an ID that nothing has.
@@ -116,7 +115,7 @@ def with_ids_of(other: ClusterRecord, value: _Struct, own: ClusterRecord) -> _St
     renumber = _renumbering(type(value))
     if renumber is None:
         return value
-    return typing.cast("_Struct", renumber(value, new_ids))
+    return typing.cast("Struct", renumber(value, new_ids))
 
 
 def _ids_by_name(record: ClusterRecord) -> dict[object, dict[str, int]]:

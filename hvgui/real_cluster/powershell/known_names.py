@@ -51,7 +51,7 @@ def collected_sections(content: bytes) -> JsonObject:
     """Return what the collector has written. Raises InventoryError if it isn't JSON."""
     try:
         return msgspec.json.decode(content, type=dict)
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         raise InventoryError("The collector has written a damaged inventory. Run it by hand on a node.") from None
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from math import isnan, nan
-from typing import TypeVar
 
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.recording.live_readings import DiskLoad
@@ -18,7 +17,6 @@ _PROCESSOR_TICKS_PER_SECOND = 10_000_000
 _LONGEST_QUEUE = 10_000
 """The raw counter may be a length, or a running total of ticks. A larger value is taken for a total."""
 _TOTAL = "_Total"
-_Row = TypeVar("_Row", ProcessorRow, DiskCountersRow, AdapterRow)
 
 
 class NodeCounters:
@@ -90,7 +88,9 @@ class NodeCounters:
         return sum(load.bytes_per_second for load in known), sum(load.iops for load in known)
 
 
-def _pairs(before: tuple[_Row, ...] | None, after: tuple[_Row, ...] | None) -> Iterator[tuple[_Row, _Row]]:
+def _pairs[Row: (ProcessorRow, DiskCountersRow, AdapterRow)](
+    before: tuple[Row, ...] | None, after: tuple[Row, ...] | None
+) -> Iterator[tuple[Row, Row]]:
     old = {row.name: row for row in before or () if row.name != _TOTAL}
     return ((old[row.name], row) for row in after or () if row.name in old)
 

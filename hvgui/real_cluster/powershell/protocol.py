@@ -395,7 +395,7 @@ def decoded(line: bytes) -> Answer | BadLine:
             return _DECODER.decode(line)
         except msgspec.ValidationError as error:
             fault = f"has an unexpected value ({str(error)[:200]})"
-        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
             fault = "isn't valid JSON"
     match = _ASK.match(line)
     return BadLine(fault, int(match[1]) if match else None)

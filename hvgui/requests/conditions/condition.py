@@ -9,13 +9,10 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-
-R = TypeVar("R", bound=Request)
 
 
 class Handling(enum.Enum):
@@ -50,7 +47,7 @@ class Fix:
 
 
 @dataclass(frozen=True)
-class Condition(Generic[R]):
+class Condition[R: Request]:
     """One row of a job's table. `R` stands for the kinds of request that the job sends."""
 
     key: str
@@ -77,7 +74,7 @@ class Condition(Generic[R]):
 
 
 @dataclass(frozen=True)
-class JobConditions(Generic[R]):
+class JobConditions[R: Request]:
     """All conditions of one job."""
 
     job: str

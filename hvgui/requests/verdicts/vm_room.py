@@ -535,7 +535,7 @@ class RoomCounter:
             limit_in_all=in_all.limit,
             why_in_all=marked(in_all.why, is_assumed),
             doubts=tuple(dict.fromkeys(filter(None, clauses))),
-            places=tuple(map(VmPlace, nodes[: in_all.vms], volumes)),
+            places=tuple(map(VmPlace, nodes[: in_all.vms], volumes, strict=False)),
             has_accepted_risk=self.obstacles != self.open_obstacles,
             is_known=self._is_room_known(),
             is_assumed=is_assumed,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, ClassVar, TypeVar
+from typing import Any, ClassVar
 
 from PySide6.QtCore import QDeadlineTimer, QPoint, QRect, QThread
 from PySide6.QtGui import QColor, QImage, QPainter
@@ -25,7 +25,6 @@ from pictures.png import write_png
 
 _PATIENCE_MS = 240_000
 _FRAME_COLOR = QColor("#b8bec8")
-_Widget = TypeVar("_Widget", bound=QWidget)
 
 
 class Scene:
@@ -59,7 +58,7 @@ class Scene:
         window.controls.tour.hide()
         return window.panes, self._app.bridge
 
-    def _open(self, command: str, kind: type[_Widget] = QDialog) -> _Widget:
+    def _open[Widget: QWidget](self, command: str, kind: type[Widget] = QDialog) -> Widget:
         """Run a command on the selection, and return its window."""
         window = self._app.window
         self._settle(300)

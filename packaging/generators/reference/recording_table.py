@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TypeVar
 
 from hvgui.lab.scenarios.toml_tables import ANY_NUMBER, ANY_WHOLE, ScenarioText, Table
-
-T = TypeVar("T")
 
 _TEXT_FORMATS = {"volume": "a volume", "switch": "a virtual switch", "slot": '"SCSI 0:3"'}
 _MAX_CHOICES = 20
@@ -44,7 +41,7 @@ class RecordingTable(Table):
         self.inner_tables.append((key, inner))
         return inner
 
-    def needed(self, key: str, value: T | None) -> T:
+    def needed[T](self, key: str, value: T | None) -> T:
         """See Table.needed."""
         self.needed_keys.add(key)
         return super().needed(key, value)
@@ -86,7 +83,7 @@ class RecordingTable(Table):
         self._record(key, "a list of numbers")
         return super().numbers(key)
 
-    def choice(self, key: str, choices: Mapping[str, T]) -> T | None:
+    def choice[T](self, key: str, choices: Mapping[str, T]) -> T | None:
         self._record(key, "a processor model" if len(choices) > _MAX_CHOICES else one_of(list(choices)))
         return super().choice(key, choices)
 

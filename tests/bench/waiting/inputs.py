@@ -98,7 +98,7 @@ def inventory(node_count: int, vm_count: int, seed: int) -> dict:
             for number, node in enumerate(nodes, 1)
             for net, name in enumerate(networks)
         ],
-        "sharedVolumes": list(map(shared, volumes, nodes)),
+        "sharedVolumes": list(map(shared, volumes, nodes, strict=False)),
         "vms": vms,
         "groups": groups,
         "resources": resources,

@@ -234,7 +234,7 @@ def _contrast(one: QColor, other: QColor) -> float:
 @pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
 def test_tile_names_are_shown_and_readable_on_every_shade(qtbot: QtBot, scheme: Colors) -> None:
     inks = CardStyle(scheme, QFont())
-    assert min(map(_contrast, inks.shades, inks.on_shades)) >= 4.5
+    assert min(map(_contrast, inks.shades, inks.on_shades, strict=False)) >= 4.5
     layout = lay_out(_picture(replace(_card(0, {0: 128, 1: 128}), shades=bytes((1, 4)))), SIZE, LINE)
     image = QImage(SIZE.toSize(), QImage.Format.Format_RGB32)
     painter = QPainter(image)

@@ -68,7 +68,7 @@ class RequestDrawer:
                 request: Request = self._new_record(kind)
                 if not blockers(request.check(self._cluster)):
                     return request
-            except (ValueError, TypeError, LookupError):  # No form or scenario can say such a value.
+            except ValueError, TypeError, LookupError:  # No form or scenario can say such a value.
                 continue
         return None
 

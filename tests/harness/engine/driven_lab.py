@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TypeVar
 from unittest import mock
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -19,8 +18,6 @@ from hvgui.lab.messages.frames import Receipt, Timeline
 from hvgui.lab.running.session import Session
 from hvgui.lab.running.undo import restore_now
 from hvgui.requests.core.request import Request
-
-_T = TypeVar("_T")
 
 
 class DrivenLab:
@@ -45,7 +42,7 @@ class DrivenLab:
             if frame.timeline is not None:
                 self.timeline = frame.timeline
 
-    def answer(self, future: Future[_T]) -> _T:
+    def answer[T](self, future: Future[T]) -> T:
         while not future.done():
             self.session.work()
         self.rest()

@@ -285,6 +285,6 @@ def with_both(case: Case) -> Json | None:
     try:
         inventory = spoiled(case.bad_value, case.second, has_pool=case.has_pool)
         in_reverse = spoiled(case.second, case.bad_value, has_pool=case.has_pool)
-    except (LookupError, TypeError, AttributeError):
+    except LookupError, TypeError, AttributeError:
         return None
     return inventory if inventory == in_reverse else None

@@ -14,7 +14,7 @@ import json
 import re
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from unittest import mock
 
 from msgspec import Struct
@@ -40,7 +40,6 @@ from tests.harness.kept_results import calculate_anew
 from tests.harness.long_form import short_or_long
 
 Json = dict[str, Any]
-T = TypeVar("T")
 
 OTHER_STAND_INS: dict[str, float] = {
     "vm_memory_bytes": 23 * GIB,
@@ -164,7 +163,7 @@ def record_of(inventory: Path, entered: Request | None = None) -> ClusterRecord:
     return world.cluster.record()
 
 
-def in_both_worlds(
+def in_both_worlds[T](
     inventory: Json, folder: Path, look: Callable[[Path], T], *, keeping: Iterable[str] = ()
 ) -> tuple[T, T]:
     """Write an inventory to a file, and return what `look` makes of that with each table of stand-ins."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QAbstractButton, QCheckBox, QLineEdit, QTreeWidget, QWidget
@@ -24,7 +23,6 @@ from hvgui.lab.forecasts.preview import Preview
 from tests.harness.window.live_dialogs import assert_moves, right_click
 from tests.harness.window.user_actions import wait_for_color
 
-W = TypeVar("W", bound=QWidget)
 CREEPING = 1e-9
 """The speed of the clock. Dialogs start it, but nothing happens until the story skips ahead."""
 _MAX_SKIPS = 400
@@ -58,7 +56,7 @@ class Newcomer:
         """Wait for the window, while the clock stands."""
         self.qtbot.waitUntil(lambda: bool(condition()))
 
-    def sees(self, kind: type[W], name: str = "") -> W:
+    def sees[W: QWidget](self, kind: type[W], name: str = "") -> W:
         """Wait for a visible widget, and return the newest."""
 
         def found() -> list[W]:
@@ -131,7 +129,7 @@ class Newcomer:
         wait_for_color(self.sees(GraphDialog))
         self.qtbot.mouseClick(self._labeled(QAbstractButton, label), Qt.MouseButton.LeftButton)
 
-    def _labeled(self, kind: type[W], label: str) -> W:
+    def _labeled[W: QWidget](self, kind: type[W], label: str) -> W:
         """Wait until the open dialog has a visible and enabled control with this label."""
         dialog = self.sees(GraphDialog)
 

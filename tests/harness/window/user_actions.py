@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
+from typing import Any
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QAction
@@ -21,8 +21,6 @@ from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.question import QuestionDialog
 from tests.harness.window.lockstep import LockstepBot, finish_deferred_work
-
-W = TypeVar("W", bound=QWidget)
 
 
 def cluster_of(app: Application) -> Cluster:
@@ -67,7 +65,7 @@ def run_command(app: Application, command: str) -> None:
     finish_deferred_work()
 
 
-def visible_widget(app: Application, kind: type[W]) -> W:
+def visible_widget[W: QWidget](app: Application, kind: type[W]) -> W:
     """Return the newest visible window or widget of this type."""
     finish_deferred_work()
     found = [one for one in app.window.findChildren(kind) if one.isVisible()]

@@ -16,7 +16,6 @@ import subprocess
 import traceback
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
 from unittest import mock
 
 from PySide6.QtCore import QEvent, QPoint, QProcess, Qt
@@ -63,7 +62,6 @@ from tests.harness.window.freeze_watch import FreezeWatch
 from tests.harness.window.walked_labs import ImportedLab, WalkedLab
 from tests.harness.window.window_tour import Tour
 
-T = TypeVar("T")
 _LEFT_OUT = frozenset(
     {
         *("file.quit", "file.close", "file.sample", "file.recent"),
@@ -195,7 +193,7 @@ class Walk(Tour):
         dialogs = [window for window in self._windows() if isinstance(window, QDialog)]
         return sorted(dialogs, key=QDialog.windowTitle)
 
-    def _draw(self, deck: list[T], cards: Callable[[], list[T]]) -> T:
+    def _draw[T](self, deck: list[T], cards: Callable[[], list[T]]) -> T:
         """Return the next of a shuffled deck, so that each has its turn before any comes again."""
         if not deck:
             deck += cards()

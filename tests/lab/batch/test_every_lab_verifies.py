@@ -7,7 +7,6 @@ from concurrent.futures import Future
 from functools import cache, partial
 from pathlib import Path
 from random import Random
-from typing import TypeVar
 
 import pytest
 
@@ -37,7 +36,6 @@ from tests.harness.long_form import short_or_long
 from tests.harness.request_cases.random_requests import random_request
 
 ACTIONS = 40
-_T = TypeVar("_T")
 
 
 @cache
@@ -76,7 +74,7 @@ class SlowLab:
         self._outbox.drain()
         assert not self.loop.present.has_crashed
 
-    def _answer(self, answer: Future[_T]) -> _T:
+    def _answer[T](self, answer: Future[T]) -> T:
         while not answer.done():
             self._turn()
         return answer.result()
@@ -86,8 +84,8 @@ class SlowLab:
         self.loop.submit(request, answer)
         return self._answer(answer)
 
-    def travel(self, step: Callable[[Future[_T]], None]) -> _T:
-        answer: Future[_T] = Future()
+    def travel[T](self, step: Callable[[Future[T]], None]) -> T:
+        answer: Future[T] = Future()
         self.loop.past.ask(step, answer)
         return self._answer(answer)
 

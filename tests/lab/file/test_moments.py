@@ -9,7 +9,6 @@ import sqlite3
 import zlib
 from collections.abc import Generator
 from pathlib import Path
-from typing import TypeVar
 
 import msgspec
 import pytest
@@ -30,16 +29,15 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 from tests.harness.engine.driven_lab import driven
 
-_T = TypeVar("_T")
 WEB = VmId(1)
 
 
-def finished(steps: Generator[None, None, _T]) -> _T:
+def finished[T](steps: Generator[None, None, T]) -> T:
     while True:
         try:
             next(steps)
         except StopIteration as done:
-            result: _T = done.value
+            result: T = done.value
             return result
 
 

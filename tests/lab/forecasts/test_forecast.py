@@ -370,7 +370,7 @@ class Awaited(Future[Any]):
 
 
 class Breaking(ProcessPoolExecutor):
-    """A pool that crashes on its first task and, like Python 3.12.1, reports it while holding its lock."""
+    """A pool that crashes on its first task and, like Python's own, reports it while holding its lock."""
 
     def __init__(self, *_: object, **__: object) -> None:
         self.lock = threading.Lock()

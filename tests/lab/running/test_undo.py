@@ -7,7 +7,7 @@ from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
@@ -37,7 +37,6 @@ from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.engine.pool_labs import pool_record
 
 Bench = Any
-_T = TypeVar("_T")
 
 
 class Lab:
@@ -65,13 +64,13 @@ class Lab:
         self.loop.post(partial(self.loop.rehearse, time_ns, requests, answer))
         return answer
 
-    def awaited(self, answer: Future[_T]) -> _T:
+    def awaited[T](self, answer: Future[T]) -> T:
         while not answer.done():
             self.turn()
         return answer.result(0)
 
-    def ask(self, step: Callable[[Future[_T]], None]) -> _T:
-        answer: Future[_T] = Future()
+    def ask[T](self, step: Callable[[Future[T]], None]) -> T:
+        answer: Future[T] = Future()
         self.loop.post(partial(self.loop.past.ask, step, answer))
         while not answer.done():
             self.turn()

@@ -8,7 +8,6 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from hypothesis import settings
 from hypothesis import strategies as st
@@ -50,7 +49,6 @@ REQUESTS: st.SearchStrategy[Request] = st.one_of(
     *(st.builds(kind, NODES) for kind in (CrashNode, PowerOnNode)),
 )
 MAX_BRANCHES = 8
-_T = TypeVar("_T")
 
 
 class Clock:
@@ -91,8 +89,8 @@ class AnyPast(RuleBasedStateMachine):
         for frame in self.outbox.drain():
             self.timeline = frame.timeline or self.timeline
 
-    def ask(self, step: Callable[[Future[_T]], None]) -> _T:
-        answer: Future[_T] = Future()
+    def ask[T](self, step: Callable[[Future[T]], None]) -> T:
+        answer: Future[T] = Future()
         self.loop.post(partial(self.loop.past.ask, step, answer))
         while not answer.done():
             self.turn()

@@ -115,7 +115,7 @@ def test_closed_session_cancels_late_requests(session: Session) -> None:
     for one in waiting:
         try:
             one.result(PATIENCE_SECONDS)
-        except (LabError, CancelledError):
+        except LabError, CancelledError:
             continue
     assert session.undo().cancelled()
 

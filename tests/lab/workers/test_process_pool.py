@@ -5,7 +5,6 @@ from __future__ import annotations
 import ctypes
 import sys
 from collections.abc import Callable
-from concurrent.futures import Executor, Future
 from ctypes import wintypes
 from functools import partial
 from pathlib import Path
@@ -102,19 +101,3 @@ def test_closed_pool_refuses_work() -> None:
     with pytest.raises(RuntimeError, match="closed"):
         pool.submit(abs, -3)
     assert not pool.is_started
-
-
-class BreakingMeanwhile(Executor):
-    """Takes work just after it has failed all that it had, as a pool of Python 3.11 can."""
-
-    def submit(self, fn, /, *args, **kwargs) -> Future:
-        self._broken = "A child process terminated abruptly"
-        return Future()
-
-
-def test_work_that_is_submitted_during_a_crash_is_done_by_a_thread() -> None:
-    pool = process_pool.WorkerPool(1, executor=BreakingMeanwhile())
-    try:
-        assert pool.submit(abs, -3).result(30) == 3
-    finally:
-        pool.shutdown()

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QLabel, QMenu, QWidget
+from PySide6.QtWidgets import QLabel, QMenu
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.balancing import LoadWatch, TipState, WatchedResource, WatchMode
@@ -41,7 +40,6 @@ from tests.harness.window.user_actions import (
 
 WATCH = LoadWatch(WatchMode.MANUAL, window_seconds=60, aggressiveness=5)
 Furnish = Callable[[ClusterRecord], Application]
-W = TypeVar("W", bound=QWidget)
 
 
 def _record(watch: LoadWatch = LoadWatch()) -> ClusterRecord:  # noqa: B008  a frozen record

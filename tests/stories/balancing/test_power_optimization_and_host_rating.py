@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QEvent, QPointF, Qt
 from PySide6.QtGui import QDragLeaveEvent, QDragMoveEvent, QHelpEvent
-from PySide6.QtWidgets import QApplication, QLabel, QWidget
+from PySide6.QtWidgets import QApplication, QLabel
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.balancing import LoadWatch, Policy, PowerSaving, WatchMode
@@ -43,7 +42,6 @@ from tests.harness.window.user_actions import (
 )
 
 Furnish = Callable[[ClusterRecord], Application]
-W = TypeVar("W", bound=QWidget)
 
 
 def quiet_record(watch: LoadWatch = LoadWatch()) -> ClusterRecord:  # noqa: B008  a frozen record

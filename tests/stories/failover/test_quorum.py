@@ -5,12 +5,11 @@ drains and services.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
-from PySide6.QtWidgets import QDialog, QMenu, QSpinBox
+from PySide6.QtWidgets import QMenu, QSpinBox
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -44,7 +43,6 @@ from tests.harness.window.user_actions import (
 )
 
 Furnish = Callable[[ClusterRecord], Application]
-D = TypeVar("D", bound=QDialog)
 
 
 def _record(nodes: int = 3) -> ClusterRecord:

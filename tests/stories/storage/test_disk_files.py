@@ -5,7 +5,6 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
@@ -33,7 +32,6 @@ from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.user_actions import label_text, main_button, press, reveal, trigger
 
 Furnish = Callable[[ClusterRecord], Application]
-P = TypeVar("P", bound=FormPage)
 
 
 @pytest.fixture
@@ -47,7 +45,7 @@ def window(qtbot: QtBot, qapp: QApplication) -> Iterator[MainWindow]:
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
-def _open(window: MainWindow, command: str, kind: type[P]) -> P:
+def _open[P: FormPage](window: MainWindow, command: str, kind: type[P]) -> P:
     trigger(window.registry.actions[command])
     return next(one for one in window.findChildren(kind) if one.isVisible())
 

@@ -6,11 +6,9 @@ migrations are compared.
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QDialog, QTreeWidget
+from PySide6.QtWidgets import QTreeWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, Slot, VolumeState
@@ -48,9 +46,6 @@ FIRST_FREE: Slot = (Controller.SCSI, 0, 1)
 def _sql(app: Application) -> VmId:
     assert app.bridge is not None
     return next(vm.id for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")
-
-
-D = TypeVar("D", bound=QDialog)
 
 
 def _guest_menu(dialog: DiskManagement, chosen: DiskSelection, title: str) -> None:

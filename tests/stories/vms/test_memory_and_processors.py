@@ -5,7 +5,6 @@ drivers.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
 
 import pytest
 from msgspec.structs import replace
@@ -40,7 +39,6 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-D = TypeVar("D", bound=QDialog)
 Furnish = Callable[[ClusterRecord], Application]
 
 

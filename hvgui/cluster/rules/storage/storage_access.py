@@ -58,9 +58,6 @@ HANDOVER_OPERATIONS = 4
 
 An estimate.
 """
-_DIRECT = VolumeState.DIRECT
-_REFS = FileSystem.REFS
-"""Reading a member from its enum is slow in Python 3.11."""
 
 
 class Access(enum.Enum):
@@ -209,7 +206,7 @@ def is_on_san(cluster: Cluster, volume: Volume) -> bool:
 
 def is_refs_on_san(cluster: Cluster, volume: Volume) -> bool:
     """Return whether ReFS keeps a volume in redirected access."""
-    return volume.file_system is _REFS and is_on_san(cluster, volume)
+    return volume.file_system is FileSystem.REFS and is_on_san(cluster, volume)
 
 
 def redirects_shared_disks(cluster: Cluster, node: NodeId, volume: Volume) -> bool:
@@ -358,7 +355,7 @@ def _all_reach(cluster: Cluster, volume: Volume) -> bool:
 def is_open_to_all(cluster: Cluster, volume: Volume) -> bool:
     """Return whether every working node can access a volume, if need be after waiting for its coordinator."""
     lun = cluster.luns[volume.lun]
-    if volume.share or volume.state is not _DIRECT or lun.paths is not None or not lun.up:
+    if volume.share or volume.state is not VolumeState.DIRECT or lun.paths is not None or not lun.up:
         return False
     return not is_refs_on_san(cluster, volume) and _is_linked_to_all(cluster, lun.san)
 

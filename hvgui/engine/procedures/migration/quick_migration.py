@@ -66,7 +66,6 @@ from hvgui.engine.procedures.vms import automatic_checkpoints
 from hvgui.engine.state import record_updates, surplus_release
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import (
-    P,
     Procedure,
     announce_new_port,
     keep,
@@ -546,7 +545,7 @@ def running_neighbours(world: World, vm: VirtualMachine) -> list[VirtualMachine]
     return [other for other in neighbours(world.cluster, vm) if other.state is VmState.RUNNING]
 
 
-def _grouped(procedures: list[P]) -> list[P]:
+def _grouped[P: Procedure](procedures: list[P]) -> list[P]:
     """Return the procedures, each with the tasks of the others as its `group`."""
     tasks = [procedure.task for procedure in procedures]
     return [

@@ -124,5 +124,5 @@ def _fields_at_import(state: dict[str, Any]) -> list[str]:
     try:
         as_read = zlib.decompressobj().decompress(packed, _MAX_STATE_BYTES)
         return list(msgspec.msgpack.decode(as_read, type=dict[str, msgspec.Raw]))
-    except (zlib.error, msgspec.DecodeError):
+    except zlib.error, msgspec.DecodeError:
         return []  # The lab itself is still usable.

@@ -6,8 +6,6 @@ of the WMI provider of 2008 R2; the two do not contradict each other.
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, StartupSetting
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
@@ -21,10 +19,8 @@ from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopA
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.releases.profiles import Transport
 
-T = TypeVar("T")
 
-
-def _table(*rows: tuple[tuple[int | str, ...], T]) -> dict[int | str, T]:
+def _table[T](*rows: tuple[tuple[int | str, ...], T]) -> dict[int | str, T]:
     """Return a lookup from rows that each have the numbers and names of a value, and its meaning."""
     return {key: meaning for keys, meaning in rows for key in keys}
 

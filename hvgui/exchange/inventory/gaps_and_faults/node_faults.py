@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from statistics import median
-from typing import TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
@@ -17,7 +16,6 @@ from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS, TRANSPORT
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.gaps_and_faults.parts import ImportedParts
 
-T = TypeVar("T", bound=Hashable)
 Hosts = list[tuple[Node, PsObject]]
 
 _INSTALLS_ON_SCHEDULE = 4
@@ -123,7 +121,7 @@ def _clock_faults(hosts: Hosts) -> Iterator[ReportedFault]:
             yield ReportedFault(BadState.CLOCK, name, amount=round(abs(seconds - usual)))
 
 
-def _outliers(values: Mapping[str, T]) -> list[str]:
+def _outliers[T: Hashable](values: Mapping[str, T]) -> list[str]:
     """Return the nodes whose value isn't the most common one."""
     usual = Counter(values.values()).most_common(1)[0][0]
     return [name for name, value in values.items() if value != usual]

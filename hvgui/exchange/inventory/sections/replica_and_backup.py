@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -37,7 +36,6 @@ from hvgui.exchange.inventory.format.properties import failed_queries
 from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 from hvgui.exchange.inventory.sections.virtual_machines import LONGEST_PATH
 
-_Meaning = TypeVar("_Meaning")
 _FIRST_YEAR = 2000
 """Windows writes a date in 1601 for `never`."""
 _CHECKPOINT_TIME = timedelta(hours=1)
@@ -180,7 +178,7 @@ def _without_contradiction(replication: Replication) -> Replication:
     return replace(replication, state=None)
 
 
-def _unless_off(entry: PsObject, name: str, meanings: Mapping[int | str, _Meaning]) -> _Meaning | None:
+def _unless_off[Meaning](entry: PsObject, name: str, meanings: Mapping[int | str, Meaning]) -> Meaning | None:
     if is_among(entry, name, NO_REPLICATION):
         return None
     return entry.one_of(meanings, name)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -264,7 +263,6 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
 
 # Affinity rules and group sets
 
-K = TypeVar("K", VmId, VolumeId)
 _ALL_GROUPS = 4_294_967_295
 """How the cluster writes a StartupCount of all groups."""
 
@@ -433,14 +431,13 @@ def sets_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
     ]
 
 
-def _existing_names(members: Sequence[K], names: Mapping[K, str]) -> list[Value]:
+def _existing_names[K: (VmId, VolumeId)](members: Sequence[K], names: Mapping[K, str]) -> list[Value]:
     """Return the names of the members that still exist."""
     return [names[member] for member in members if member in names]
 
 
 # Other settings of the cluster and of VMs
 
-T = TypeVar("T")
 _BANDWIDTH_PARTS = 10_000
 """SMBBandwidthLimitFactor divides a node's link bandwidth into this many parts."""
 
@@ -509,7 +506,7 @@ def _is_for_migration(limit: PsObject) -> bool:
     return bool(limit.one_of(SMB_TRAFFIC, "Category"))
 
 
-def _unless_default(value: T | None, usual: T) -> T | None:
+def _unless_default[T](value: T | None, usual: T) -> T | None:
     return None if value == usual else value
 
 

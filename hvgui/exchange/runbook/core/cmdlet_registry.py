@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
-from typing import Generic, TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.runbook.core.plan import code_of
 from hvgui.requests.core.request import Request
 
-T = TypeVar("T")
 _WORD = re.compile(r"[\w$-]+")
 
 
@@ -58,10 +56,10 @@ class WrittenLines:
         return None if self.has("Import-VM") else self.named_vm
 
 
-_Function = Callable[[WrittenLines], Iterable[T]]
+type _Function[T] = Callable[[WrittenLines], Iterable[T]]
 
 
-class CmdletRegistry(Generic[T]):
+class CmdletRegistry[T]:
     """Like `RequestRegistry`, for usages of cmdlets.
 
     A function is called once, however many of its usages a step has.

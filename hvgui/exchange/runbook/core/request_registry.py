@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
+from typing import Any, Concatenate
 
 from hvgui.requests.core.request import Request
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-class RequestRegistry(Generic[P, T]):
+class RequestRegistry[**P, T]:
     """Like `functools.singledispatch`, but all functions that match a request are called, and their results joined.
 
     Each function takes the request and the arguments `P`, and yields values of the type `T`.

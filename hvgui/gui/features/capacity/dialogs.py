@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from datetime import date
 from functools import partial
-from typing import Generic, TypeVar
 
 from msgspec.structs import replace
 from PySide6.QtCore import QSize
@@ -36,7 +35,6 @@ from hvgui.requests.capacity_options import (
 )
 from hvgui.requests.core.problems import capitalized
 
-T = TypeVar("T")
 _USUAL_SIZE = NewVmSize(8 * GIB, 2, 100 * GIB)
 _OWN_SIZE = "size"
 _FIRST_PERCENT = 10
@@ -46,7 +44,7 @@ _MAX_DRIVES = 24
 _MAX_SOCKETS = 8
 
 
-class ValuePage(AnswerPage, Generic[T]):
+class ValuePage[T](AnswerPage):
     """A form whose result is one value. `read` raises CapacityError if the value makes no sense."""
 
     form_width = 420

@@ -59,7 +59,7 @@ def start_vmconnect(context: CommandContext) -> None:
     address = session.source.address_of(node.name) if isinstance(session.source, VmSource) else node.name
     try:
         arguments = [checked_name(address), "-G", str(uuid.UUID(vm.guid))]
-    except (InventoryError, ValueError):
+    except InventoryError, ValueError:
         template = "Can't connect to {vm} because its ID or its node's name isn't valid. Use Hyper-V Manager."
         context.window.show_message(tr(template, vm=vm.name), Rating.BAD)
         return

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Signal
 
@@ -30,11 +30,9 @@ _PATIENCE_MS = 400
 _VALID_NS = 300 * NANOSECONDS
 _RENEW_MS = 30_000
 _MAX_KEPT_FORECASTS = 100
-R = TypeVar("R", bound=Route)
-F = TypeVar("F", bound=TriedForecast)
 
 
-class Experiment(QObject, Generic[R, F]):
+class Experiment[R: Route, F: TriedForecast](QObject):
     """The forecasts of one job under the conditions that the user tries."""
 
     changed = Signal()

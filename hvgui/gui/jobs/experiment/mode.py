@@ -2,24 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QToolTip
 
-from hvgui.gui.jobs.experiment.experiment import R
 from hvgui.gui.jobs.experiment.view import ExperimentView
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import discard, enable_unless, push_button
+from hvgui.lab.forecasts.experiments.conditions import Route
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.dialogs.dialog import JobDialog
 
-V = TypeVar("V", bound=ExperimentView[Any, Any])
 
-
-class ExperimentMode(QObject, Generic[R, V]):
+class ExperimentMode[R: Route, V: ExperimentView[Any, Any]](QObject):
     """Puts the experiment in the place of the form, keeps it in step with the draft, and leads back."""
 
     tip: ClassVar[str]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -13,7 +12,6 @@ from msgspec.structs import replace
 from hvgui.lab.forecasts.experiments.conditions import Notice, Trial
 
 _ROUND_FIGURES = (1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0)
-Conditions = TypeVar("Conditions", bound=msgspec.Struct)
 
 
 @dataclass(frozen=True)
@@ -38,7 +36,7 @@ class ConditionScale:
         value: float = getattr(conditions, self.field)
         return value
 
-    def change(self, conditions: Conditions, value: float) -> Conditions:
+    def change[Conditions: msgspec.Struct](self, conditions: Conditions, value: float) -> Conditions:
         """Return the conditions with another value on this scale."""
         return replace(conditions, **{self.field: value})
 

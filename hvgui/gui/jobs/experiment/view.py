@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, ClassVar, Generic
+from typing import Any, ClassVar
 
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtWidgets import QFrame, QLayout, QWidget
@@ -14,7 +14,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.jobs.copying.copy_result import CopyResultButton, ResultCaption, caption_result
 from hvgui.gui.jobs.experiment.control import ConditionControl
-from hvgui.gui.jobs.experiment.experiment import Experiment, F, R
+from hvgui.gui.jobs.experiment.experiment import Experiment
 from hvgui.gui.jobs.experiment.tracks import ConditionScale, Track
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.refusals.veil import Veil
@@ -25,12 +25,13 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, push_button, vbox
 from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.lab.forecasts.experiments.conditions import Route, TriedForecast
 
 _BUTTON_WIDTH, _BUTTON_HEIGHT = 80, 32
 _HINT_INDENT = 8
 
 
-class ExperimentView(QWidget, Generic[R, F]):
+class ExperimentView[R: Route, F: TriedForecast](QWidget):
     """Sliders at the left, and the answer with its graphs at the right. It changes nothing by itself.
 
     A subclass adds its sliders, and then calls `lay_out`.

@@ -11,8 +11,9 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.exchange.recording.live_readings import FileWork
+from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE
-from hvgui.gui.jobs.job import D, Job
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
 from hvgui.gui.jobs.real_writing.neighbors import NeighborWait
 from hvgui.gui.jobs.real_writing.written import ALMOST_DONE, PlannedWrite, WrittenSoFar, join_progress
@@ -34,7 +35,7 @@ _STAGES = {
 }
 
 
-class WritingJob(Job[D]):
+class WritingJob[D: Draft](Job[D]):
     """Base class of Add disk, Import and Move storage. What it measures has no part in its `phase`."""
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Hashable, Iterable, Mapping
-from typing import Generic, TypeVar
 
 import msgspec
 import shiboken6
@@ -26,7 +25,6 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, grid_layout
 
-T = TypeVar("T", bound=Hashable | None)
 _MANY_CHOICES = 200
 _MIN_LETTERS = 18
 _BESIDE_ICON = 4
@@ -38,7 +36,7 @@ _MAX_LETTERS_BESIDE = 48
 _ENDING_SIZE = re.compile(r"[,:] [\d.,]+ [kMGTP]?B( \w+)?$")
 
 
-class Choice(msgspec.Struct, Generic[T], frozen=True):
+class Choice[T: Hashable | None](msgspec.Struct, frozen=True):
     """A value with its name and explanation. If it has a reason, it can't be selected now."""
 
     value: T
@@ -47,19 +45,19 @@ class Choice(msgspec.Struct, Generic[T], frozen=True):
     reason: str = ""
 
 
-def choices_of(titles: Mapping[T, str] | Iterable[Choice[T]]) -> tuple[Choice[T], ...]:
+def choices_of[T: Hashable | None](titles: Mapping[T, str] | Iterable[Choice[T]]) -> tuple[Choice[T], ...]:
     """Return choices, which may be given as a dictionary of titles by value."""
     if isinstance(titles, Mapping):
         return tuple(Choice(value, title) for value, title in titles.items())
     return tuple(titles)
 
 
-def described_choices(texts: Mapping[T, tuple[str, str]]) -> list[Choice[T]]:
+def described_choices[T: Hashable | None](texts: Mapping[T, tuple[str, str]]) -> list[Choice[T]]:
     """Return the choices for a table of titles and explanations, which it translates."""
     return [Choice(value, tr(title), tr(explanation)) for value, (title, explanation) in texts.items()]
 
 
-class ChoiceBox(QComboBox, Generic[T]):
+class ChoiceBox[T: Hashable | None](QComboBox):
     """A drop-down list."""
 
     def __init__(self, choices: tuple[Choice[T], ...], value: T) -> None:
@@ -143,7 +141,7 @@ class ChoiceBox(QComboBox, Generic[T]):
         super().showPopup()
 
 
-class ChoiceButtons(QWidget, Generic[T]):
+class ChoiceButtons[T: Hashable | None](QWidget):
     """A group of option buttons, one for each value, with their explanations."""
 
     toggled = Signal()

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Generic, TypedDict, TypeVar, Unpack
+from typing import TypedDict, Unpack
 
 from PySide6.QtCore import Qt, QTime, Signal, SignalInstance
 from PySide6.QtWidgets import (
@@ -32,7 +32,6 @@ from hvgui.gui.widgets.forms.spin_boxes import DecimalSpinBox, WholeSpinBox
 from hvgui.gui.widgets.forms.vm_memory_field import VmMemoryField
 from hvgui.requests.core.problems import capitalized
 
-T = TypeVar("T")
 _HUGE_WORD = re.compile(r"(\S{16})\S{16,}(\S{8})")
 """An error quotes what was typed, and a label can't wrap a word."""
 _NUMBER_LETTERS, _MEMORY_LETTERS = 11, 17
@@ -59,7 +58,7 @@ class FieldOptions(TypedDict, total=False):
     """Codes of problems that are shown at this field."""
 
 
-class Field(QWidget, Generic[T]):
+class Field[T](QWidget):
     """One value that the user can change, created by one of the functions below."""
 
     changed = Signal()
@@ -327,7 +326,7 @@ def check_box(name: str, caption: str, value: bool, **details: Unpack[FieldOptio
     return Field(name, caption, box, (box.isChecked, box.setChecked), (box.toggled,), **details)
 
 
-def choice(
+def choice[T](
     name: str, caption: str, value: T, choices: Mapping[T, str] | Iterable[Choice[T]], **details: Unpack[FieldOptions]
 ) -> Field[T]:
     """Create a drop-down list."""
@@ -335,7 +334,7 @@ def choice(
     return Field(name, caption, box, (lambda: box.chosen, box.choose), (box.currentIndexChanged,), **details)
 
 
-def options(
+def options[T](
     name: str,
     caption: str,
     value: T,

@@ -77,6 +77,6 @@ def _typed_path(text: str, *, is_file: bool) -> Path | None:
     try:
         path = Path(text).expanduser()
         path_exists(path)  # raises if the name is too long or a folder is inaccessible
-    except (OSError, RuntimeError, ValueError):
+    except OSError, RuntimeError, ValueError:
         return None
     return None if not text or "\0" in text or (is_file and path.name in ("", "..")) else path

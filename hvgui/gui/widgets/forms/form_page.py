@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any, TypeGuard, TypeVar
+from typing import Any, TypeGuard
 
 from msgspec.structs import replace
 from PySide6.QtCore import QSize, Qt
@@ -25,8 +25,6 @@ from hvgui.gui.widgets.controls import Explanation, ScrollArea, grid_layout, hbo
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
 from hvgui.gui.widgets.forms.fields import Field
-
-W = TypeVar("W", bound=QWidget)
 
 _NARROWEST, _WIDEST = 96, 136
 _MIN_LIST_LETTERS = 8
@@ -148,7 +146,7 @@ class FormPage(Page):
         return None
 
 
-def _of_kind(row: QWidget, kind: type[W]) -> tuple[W, ...]:
+def _of_kind[W: QWidget](row: QWidget, kind: type[W]) -> tuple[W, ...]:
     """Return the row itself, or the fields in it."""
     return (row,) if isinstance(row, kind) else tuple(row.findChildren(kind))
 

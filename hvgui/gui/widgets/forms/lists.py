@@ -6,7 +6,6 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
-from typing import TypeVar
 
 from PySide6.QtCore import QModelIndex, Qt, Signal
 from PySide6.QtGui import QIcon, QKeyEvent
@@ -34,7 +33,6 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field
 
-K = TypeVar("K", bound=Hashable)
 _CHECKED = Qt.CheckState.Checked
 _UNCHECKED = Qt.CheckState.Unchecked
 _MIN_HEIGHT, _MAX_WIDTH = 220, 640
@@ -108,7 +106,7 @@ def text_listing(name: str, accessible_name: str, parent: QWidget | None = None,
     return rows
 
 
-def row_choice(
+def row_choice[K: Hashable](
     name: str, accessible_name: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: K | None
 ) -> Field[K | None]:
     """Create a field for selecting one row."""
@@ -127,7 +125,7 @@ def row_choice(
     return Field(name, "", tree, (read, show), (tree.currentItemChanged,))
 
 
-def row_checks(
+def row_checks[K: Hashable](
     name: str, accessible_name: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: tuple[K, ...] = ()
 ) -> Field[tuple[K, ...]]:
     """Create a field with a check box in each row. A long list has a filter, and gets its rows in steps."""
@@ -186,7 +184,7 @@ def _item_of(row: ListedRow) -> QTreeWidgetItem:
     return item
 
 
-def _list_of_rows(
+def _list_of_rows[K: Hashable](
     name: str, accessible_name: str, titles: Sequence[str], rows: Mapping[K, ListedRow]
 ) -> tuple[QTreeWidget, dict[K, QTreeWidgetItem]]:
     tree = listing(name, accessible_name, titles)

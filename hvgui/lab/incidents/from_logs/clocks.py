@@ -39,7 +39,7 @@ def _jump_ms(setting: LogEntry) -> int:
     try:
         new, old = map(datetime.fromisoformat, setting.event.fields[:2])
         return round((new - old).total_seconds() * SECOND_MS)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return 0
 
 

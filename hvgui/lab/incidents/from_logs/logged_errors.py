@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from typing import TypeVar
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.records.windows_events import EventProvider
@@ -16,7 +15,6 @@ from hvgui.cluster.values.windows_errors import codes_in_text, normalize_code, p
 from hvgui.lab.incidents.from_logs.event_schemas import AnyEvent, EventMeaning, form_of
 from hvgui.lab.incidents.from_logs.wording import error_code, logged_reason, own_words
 
-Event = TypeVar("Event", bound=AnyEvent)
 SAME_SECOND_MS = 1_000
 _OPERATION_OF_SIGN = {
     EventMeaning.MIGRATION_FAILED: FailedOperation.MIGRATE,
@@ -47,7 +45,9 @@ def _find_path_kind(events: Sequence[AnyEvent], vm: VirtualMachine | None) -> Pa
     return path if any(map(own_words, events)) else None
 
 
-def select_explaining(failure: AnyEvent, own_errors: Sequence[AnyEvent], same_second: Iterable[Event]) -> list[Event]:
+def select_explaining[Event: AnyEvent](
+    failure: AnyEvent, own_errors: Sequence[AnyEvent], same_second: Iterable[Event]
+) -> list[Event]:
     """Return the errors of a failure's node and second that name no VM, and have the cause that its own errors lack."""
     operation = _OPERATION_OF_SIGN.get(form_of(failure).sign)
     if operation is None:

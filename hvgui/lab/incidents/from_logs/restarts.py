@@ -150,7 +150,7 @@ def alive_stamp_ms(restart: LoggedRestart) -> int | None:
     try:
         year, month, _, day, hour, minute, second = struct.unpack_from("<7H", bytes.fromhex(entry.event.fields[-1]), 16)
         stamp = datetime(year, month, day, hour, minute, second, tzinfo=UTC)
-    except (ValueError, struct.error):
+    except ValueError, struct.error:
         return None
     age_ms = entry.event.time_ms - round(stamp.timestamp() * SECOND_MS)
     if not 0 <= age_ms <= 365 * 24 * 60 * MINUTE_MS:

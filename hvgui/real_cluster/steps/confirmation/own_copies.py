@@ -87,7 +87,7 @@ def _has_run_since(copying: SentStep, vm: VirtualMachine, past: PastReader) -> b
     answer = past.ask(lambda recorded: recorded.recording.happenings(copying.time_ms, recorded.recording.last_ms))
     try:
         events = answer.result(_MAX_WAIT_SECONDS)
-    except (LabError, TimeoutError, CancelledError):
+    except LabError, TimeoutError, CancelledError:
         return False  # In doubt, the warning stays.
     return any(_is_start_of(vm, event) for event in events)
 

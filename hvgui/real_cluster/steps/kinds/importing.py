@@ -15,16 +15,17 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.windows_paths import is_below, is_on_share, parent_folder
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
 from hvgui.exchange.runbook.core.plan import RunbookStep
-from hvgui.real_cluster.steps.kinds.kind import KindOfStep, R, StepQuestion, only_as_runbook
+from hvgui.real_cluster.steps.kinds.kind import KindOfStep, StepQuestion, only_as_runbook
 from hvgui.real_cluster.steps.kinds.script_commands import losing_commands
 from hvgui.real_cluster.steps.readings.evidence import ON_THE_WAY, GoalInReading, StepEvidence
 from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
 from hvgui.requests.vms.export_copies import DISCARDS_COPIES
 from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.import_script import REMOVE_PLANNED_VM
 
 
-class KindOfNewVmStep(KindOfStep[R]):
+class KindOfNewVmStep[R: Request](KindOfStep[R]):
     """A step that brings a new VM. It's done when that VM has all the settings that the commands give it."""
 
     usual_way_back = "hvgui doesn't delete VMs. Do that in Failover Cluster Manager or with a runbook."

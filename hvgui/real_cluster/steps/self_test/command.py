@@ -57,7 +57,7 @@ def _is_confirmed(own: OwnVms) -> bool:
     print(f"This creates the folder {own.folder} with four tiny VMs, runs one of them, and removes all of it again.")
     try:
         return input("Type yes to begin: ").strip().lower() == "yes"
-    except (EOFError, KeyboardInterrupt):
+    except EOFError, KeyboardInterrupt:
         return False
 
 

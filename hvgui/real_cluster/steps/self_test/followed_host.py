@@ -9,7 +9,6 @@ import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from pathlib import Path
-from typing import TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -34,7 +33,6 @@ _POLL_SECONDS = 0.1
 _ERROR_NUMBER = re.compile(r"0x[0-9A-F]{8}|[A-Za-z]+(NotFound|Exception|Denied|Argument|Parameter|State)|Unspecified")
 """The collector's error IDs that are known not to be a message."""
 _CMDLET = re.compile(r"Get-V[A-Za-z]+")
-_T = TypeVar("_T")
 
 
 class WatchedSender:
@@ -184,11 +182,11 @@ class FollowedHost:
             self.failed_queries |= {f"collector: {gap.topic.value}" for gap in gaps if gap.cause is GapCause.FAILED}
             self.failed_queries |= collector_errors(follower.known.configuration.inventory)
 
-    def _result_of(self, answer: Future[_T], awaited: str) -> _T:
+    def _result_of[T](self, answer: Future[T], awaited: str) -> T:
         self._wait_for(lambda: answer if answer.done() else None, awaited)
         return answer.result()
 
-    def _wait_for(self, look: Callable[[], _T | None], awaited: str, *, is_interruptible: bool = True) -> _T:
+    def _wait_for[T](self, look: Callable[[], T | None], awaited: str, *, is_interruptible: bool = True) -> T:
         deadline_ms = self.now_ms() + 1000 * _LONGEST_WAIT_SECONDS
         is_announced = False
         while self.now_ms() < deadline_ms:

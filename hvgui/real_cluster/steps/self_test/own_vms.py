@@ -8,7 +8,6 @@ import subprocess
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path, PureWindowsPath
-from typing import TypeVar
 
 import msgspec
 
@@ -30,7 +29,6 @@ SHIPPED_SCRIPT = "self_test/own_vms.ps1"
 TEST_NOTES = "A test of hvgui.\nIt's removed afterward."
 _LONGEST_SECONDS = 900
 _ID_OF_CMDLET_ERROR = re.compile(r"(HRESULT )?[A-Za-z0-9.]+,[A-Za-z0-9.-]+|[A-Za-z]+Exception", re.ASCII)
-_T = TypeVar("_T")
 
 
 class SelfTestError(Exception):
@@ -183,7 +181,7 @@ class OwnVms:
             return ()
         return self._run("remove", _Answer).left
 
-    def _run(self, action: str, kind: type[_T], *more: str) -> _T:
+    def _run[T](self, action: str, kind: type[T], *more: str) -> T:
         script = shipped_file(SHIPPED_SCRIPT)
         output, errors = run_script(script, ("-Action", action, "-Folder", self.folder, *more))
         lines = [line for line in output.splitlines() if line.startswith(b"{")]

@@ -35,7 +35,7 @@ def read_past_results(computer: str) -> dict[str, PastResult]:
     """Return the results by the codes of their steps. Without a readable file, no step counts as tried."""
     try:
         return msgspec.json.decode(_path_of(computer).read_bytes(), type=dict[str, PastResult])
-    except (OSError, ValueError, msgspec.DecodeError):
+    except OSError, ValueError, msgspec.DecodeError:
         return {}
 
 

@@ -57,7 +57,7 @@ def test_each_job_stays_in_view_and_the_migration_has_three_passes(newcomer: New
     sizes = [bar.to_send_bytes for bar in dialog.graphs.passes.bars if not bar.is_pause]
     assert sizes == sorted(sizes, reverse=True)
     assert (len(sizes), "in three passes" in page) == (3, True)
-    assert seconds == pytest.approx(int(re.search(r"passes, within (\d+) seconds", page)[1]) - 1, abs=1)
+    assert seconds == pytest.approx(int(re.search(r"HOST4 in about (\d+) seconds", page)[1]), abs=1)
     dialog.close()
 
     dialog, chart = _opens(user, "add disk")

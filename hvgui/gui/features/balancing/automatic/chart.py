@@ -88,7 +88,7 @@ class BalancingChart(PaintedGraph):
         since, until = self.curves.span
         xs = plot.left() + plot.width() * (seconds - since) / (until - since)
         ys = plot.bottom() - plot.height() * shares / self._top_share
-        return list(map(QPointF, xs.tolist(), ys.tolist()))
+        return list(map(QPointF, xs.tolist(), ys.tolist(), strict=False))
 
     def _line_ends(self) -> Iterator[tuple[str, float, QColor]]:
         """Yield the name, the last load and the color of each line, and of the band."""
@@ -196,7 +196,7 @@ class BalancingChart(PaintedGraph):
                 painter.drawEllipse(points[0], 1.5, 1.5)
             elif pen.style() is Qt.PenStyle.SolidLine:
                 # Qt is slow at the joins of a wide, smooth line.
-                painter.drawLines(list(map(QLineF, points, points[1:])))
+                painter.drawLines(list(map(QLineF, points, points[1:], strict=False)))
             else:
                 painter.drawPolyline(points)
 
@@ -227,4 +227,4 @@ class BalancingChart(PaintedGraph):
 def _runs(is_known: NDArray[np.bool_]) -> list[slice]:
     """Return the stretches between the gaps."""
     edges = np.flatnonzero(np.diff(is_known, prepend=False, append=False)).tolist()
-    return list(map(slice, edges[::2], edges[1::2]))
+    return list(map(slice, edges[::2], edges[1::2], strict=False))

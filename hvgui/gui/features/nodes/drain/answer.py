@@ -163,7 +163,7 @@ def _lasting_problems(job: DrainJob, view: ClusterView | None) -> list[Remark]:
     troubles = varied(trouble for trouble in assessment.troubles if trouble.aspect in aspects)
     when = tr("Now") if isinstance(job, FailbackJob) else tr("Until it's back")
     texts = [short_text(trouble, assessment, when) or trouble.sentence for trouble in troubles]
-    return list(map(remark_on_job, troubles, texts))
+    return list(map(remark_on_job, troubles, texts, strict=False))
 
 
 def _during(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
