@@ -26,8 +26,8 @@ def options(about: str | None) -> argparse.ArgumentParser:
     return parser
 
 
-def build(root: Path, suite: str, mirror: str | None, include: str = "python3,ca-certificates") -> None:
-    """Build a minimal Debian, by default with python3 and HTTPS support."""
+def build(root: Path, suite: str, mirror: str | None, include: str) -> None:
+    """Build a minimal Debian. `include`: further packages, with commas between them."""
     command = ["debootstrap", "--variant=minbase"]
     if include:
         command.append(f"--include={include}")

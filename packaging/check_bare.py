@@ -3,8 +3,8 @@
     python3 packaging/check_bare.py [--folder FOLDER] [--keep] [--bind PATH ...] [--set NAME=VALUE ...]
 
 Builds a chroot, copies the files of this checkout that git tracks into it (as they are on disk), runs both commands
-twice and reports how long each took. Debian's own Python is too old, so the chroot gets the one that runs this, which
-must have a folder of its own, as those of pyenv and conda do. The second time shows that the setup is reused, so it runs only a few tests.
+twice and reports how long each took. The second time shows that the setup is reused, so it runs only a few tests.
+Debian's own Python is too old, so the chroot gets the one that runs this. That must have a folder of its own.
 Access to a Debian mirror and a package index depends on the machine: use --bind for paths to mount in the chroot, --set
 for variables and --mirror for a mirror.
 """

@@ -26,7 +26,7 @@ _FREEZING = ROOT / "packaging" / "freeze-requirements.txt"
 _MICROSOFT_LIBRARIES = ("ucrtbase", "msvcp140", "msvcp140_1", "msvcp140_2", "vcruntime140", "vcruntime140_1")
 _COLOR_FUNCTIONS = ("OpenColorProfileW", "CloseColorProfile", "GetColorProfileFromHandle", "WcsCreateIccProfile")
 _PYTHON = "python>=3.14,<3.16"
-"""Not every mirror of conda-forge has 3.15 for Windows. The one before it shows what differs on Windows just as well."""
+"""Not every mirror of conda-forge has 3.15 for Windows. The one before it also shows what differs there."""
 _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
 """The static checkers, which give the same answer on every system."""
 

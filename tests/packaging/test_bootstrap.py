@@ -414,12 +414,9 @@ def _pins() -> list[Requirement]:
     return [Requirement(line) for line in lines if "==" in line and not line.startswith("#")]
 
 
-def test_each_python_has_exactly_one_pin_of_each_package() -> None:
-    script = runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))
-    names = sorted({pin.name for pin in _pins()})
-    for minor in range(script["OLDEST_PYTHON"][1], script["NEWEST_PYTHON"][1] + 1):
-        python = {"python_version": f"3.{minor}"}
-        assert sorted(pin.name for pin in _pins() if not pin.marker or pin.marker.evaluate(python)) == names
+def test_each_package_has_exactly_one_pin() -> None:
+    names = [canonicalize_name(pin.name) for pin in _pins()]
+    assert sorted(names) == sorted(set(names))
 
 
 @pytest.mark.skipif(find_spec("importlinter") is None, reason="the linters aren't installed, as under Wine")

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.thin_volumes import thin_leeway_bytes
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.values.ids import VolumeId
+from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.storage import Column, Rows
 from hvgui.engine.state.volume_space import book_on_drive
@@ -102,7 +102,7 @@ def _quiet_growth(world: World, bytes_per_second: Column) -> QuietGrowth | None:
     if cluster.has_snapshots and any(map(rewrites, running_vms(world))):
         return None
     (rows,) = (np.maximum.reduce(bytes_per_second) * world.guests.serving).nonzero()
-    writers = [cluster.vms[row] for row in rows.tolist()]
+    writers = [cluster.vms[VmId(row)] for row in rows.tolist()]
     files_of = [growing_disks(vm) for vm in writers]
     written = bytes_per_second.take(rows, axis=1) * float(BOOKED_EVERY_SECONDS)
     # Each minute is rounded to whole bytes by itself, as it is when it's booked alone.

@@ -31,10 +31,10 @@ def course_of(curve: LoadCurve) -> Course:
     """Return a curve's values at the moments, without noise. A ramp counts with the value that lasts."""
     if curve.kind is CurveKind.DAILY:
         turns = (MOMENTS_SECONDS - curve.peak_seconds) / curve.period_seconds
-        return np.asarray(np.maximum(curve.level + curve.swing * cos_of_turns(turns), 0.0), dtype=np.float64)
+        return np.maximum(curve.level + curve.swing * cos_of_turns(turns), 0.0)
     if curve.kind is CurveKind.RECORDED and curve.recorded:
         steps = (MOMENTS_SECONDS // curve.period_seconds).astype(np.int64)
-        return np.array(curve.recorded)[steps % len(curve.recorded)]
+        return np.asarray(np.take(curve.recorded, steps % len(curve.recorded)), dtype=np.float64)
     level = curve.level + curve.swing if curve.kind is CurveKind.RAMP else curve.usual
     return np.full(len(MOMENTS_SECONDS), max(0.0, level))
 
