@@ -181,6 +181,10 @@ class Wine:
         """Add what Windows 10 has and Wine 8 lacks. None of it goes into the installer."""
         (self._system / "ucrtbase.dll").unlink()
         shutil.copy(self.drive / "Python" / "ucrtbase.dll", self._system)  # numpy calls crealf.
+        # Without this function, which Wine 8 aborts in, shutil copies files by itself.
+        startup = self.drive / "Python" / "Lib" / "sitecustomize.py"
+        startup.write_text("import _winapi\n\ndel _winapi.CopyFile2\n", encoding="utf-8")
+        (self.drive / "Python" / "DLLs" / "_wmi.pyd").unlink()  # It aborts too, and `platform` can do without it.
         icu = self._folder / "icu" / "Library" / "bin"
         (common,) = icu.glob("icuuc[0-9]*.dll")
         (data,) = icu.glob("icudt[0-9]*.dll")

@@ -42,7 +42,7 @@ EXCLUDED_MODULES = (
     "numpy.f2py", "numpy.distutils", "numpy.testing", "numpy._core.tests", "distutils",
     # Parts of the standard library that hvgui doesn't use.
     "tkinter", "_tkinter", "turtle", "idlelib", "lib2to3", "ensurepip", "venv", "test", "curses", "readline",
-    "xmlrpc", "pydoc_data", "_uuid", "bz2", "_bz2", "lzma", "_lzma",
+    "xmlrpc", "pydoc_data", "_uuid", "bz2", "_bz2", "lzma", "_lzma", "compression.zstd", "_zstd",
     "_codecs_hk", "_codecs_iso2022",
     "ftplib", "imaplib", "poplib", "telnetlib", "nntplib", "audioop",
 )  # fmt: skip
