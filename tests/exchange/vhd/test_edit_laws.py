@@ -212,8 +212,9 @@ def watched(work: Callable[[], None], before_call: Callable[[], None]) -> None:
     """Do something before each call with which a piece of work changes the file system."""
 
     def on_event(_frame: object, event: str, function: object) -> None:
-        is_of_files = getattr(function, "__module__", None) == "posix" or "Buffered" in repr(function)
-        if event == "c_call" and is_of_files and function.__name__ in _CHANGING_CALLS:
+        if event != "c_call" or function.__name__ not in _CHANGING_CALLS:
+            return
+        if getattr(function, "__module__", None) == "posix" or "Buffered" in repr(function):
             before_call()
 
     sys.setprofile(on_event)

@@ -339,6 +339,10 @@ class AsSteppedSource:
 
     def __init__(self, scripted: ScriptedCluster) -> None:
         self._scripted, self.simulated = scripted, scripted.simulated
+        # A protocol's `isinstance` doesn't ask `__getattr__`.
+        for name, member in vars(PowerShellSource).items():
+            if callable(member) and not hasattr(AsSteppedSource, name):
+                setattr(self, name, getattr(scripted.source, name))
 
     def __getattr__(self, name: str) -> object:
         return getattr(self._scripted.source, name)
