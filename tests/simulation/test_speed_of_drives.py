@@ -58,7 +58,8 @@ def test_entered_copy_narrows_every_job_on_its_drive(lab: Lab, job: str, megabyt
         lab.ask("enter-copy-time", drive=source, size=f"{100 * megabytes_per_second} MB", took="100 s")
     after = range_of(lab, job)
     assert after.guess is Guess.EARLIER_COPIES
-    assert after.seconds == pytest.approx(after.size_bytes / 2**20 / megabytes_per_second, rel=0.1, abs=3)
+    writes = 2 if job == "clone" else 1  # A copy is exported, and then imported.
+    assert after.seconds == pytest.approx(writes * after.size_bytes / 2**20 / megabytes_per_second, rel=0.1, abs=3)
     assert after.high_seconds < 4 * after.low_seconds
 
 

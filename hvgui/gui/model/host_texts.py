@@ -158,9 +158,6 @@ HOST_TEXTS = {
     ),
     "&Increase the load of all VMs on the node": "&Increase the load of all VMs",
     # The four dialogs
-    "No other selected VM is held back by its settings or its node.": (
-        "No other selected VM is held back by its settings or its host."
-    ),
     "The balloon is a driver in the guest. It occupies memory so that the node can take it back.": (
         "The balloon is a driver in the guest. It occupies memory so that the host can take it back."
     ),

@@ -57,7 +57,7 @@ _MAX_CALLS_PER_VM = {
     "load": 2,
     "settings": 8,
     "failover settings": 18,
-    "migrate": 4,
+    "migrate": 5,  # One of them gives the key by which it sorts the names.
     "cluster": 3,
 }
 """Calls of Python functions that each further VM may add to a click. 8,000 VMs with one call each take about 2 ms."""
@@ -186,7 +186,7 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
     turns.beat()
     dialog = window.findChild(MigrateDialog)
     assert dialog is not None
-    assert not dialog.buttons.main.isEnabled(), "nothing is planned yet"
+    assert dialog.job.draft.is_checking, "nothing is planned yet"
     settle(qtbot, window)
     assert turns.most <= MAX_CHECKS
     assert len(dialog.job.draft.plans) > 900

@@ -122,8 +122,9 @@ def test_copy_of_an_unread_file_has_a_range_of_size_and_time(qtbot, furnished, t
     select_object(app, next(vm_ref(vm.id) for vm in app.bridge.cluster.vms.values() if vm.name == "WEB02"))
     run_command(app, command)
     dialog = visible_widget(app, JobDialog)
-    qtbot.waitUntil(lambda: " to 90 min" in dialog.guess.explanation.text())
-    assert "up to 120 GB" in answer_text(dialog)
+    longest = "3 h" if command == "file.import-vm" else "90 min"  # A copy is exported, and then imported.
+    qtbot.waitUntil(lambda: f" to {longest}" in dialog.guess.explanation.text())
+    qtbot.waitUntil(lambda: "up to 120 GB" in answer_text(dialog))
     for chooser in dialog.findChildren(VolumeChooser):
         assert all(option.may_need_more for option in chooser.options)
 

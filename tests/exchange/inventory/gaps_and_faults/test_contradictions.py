@@ -117,7 +117,14 @@ def test_anonymizing_keeps_the_doubt_about_any_unreadable_value(tenth: int, tmp_
 def test_harmless_contradiction_is_no_warning(name: str) -> None:
     imported, sound = read(HARMLESS[name]), read(both())
     assert {finding for finding in imported.findings if finding.severity >= Level.WARNING} <= set(sound.findings)
-    assert kinds_of(imported) <= kinds_of(sound)
+    further = (
+        finding
+        for finding in findings_of(HealthEvidence(Cluster(imported.record)))
+        if finding.kind not in kinds_of(sound)
+    )
+    # One reading can't tell a VM that is starting from one that is stuck, so Health mentions it.
+    expected = [("vm-in-transition", False)] if name == "a VM that is starting" else []
+    assert [(finding.kind, finding.severity.rating.is_trouble) for finding in further] == expected
 
 
 @pytest.mark.thorough

@@ -14,6 +14,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from tests.harness.window.card_laws import amount_of
 from tests.harness.window.drawings.pairs import Pair, is_settled, tasks_of
 
+_RECENT_SECONDS = 30
 _ROUNDED_SHARE = 0.02
 """A size has three digits, and files grow while they are copied."""
 _ROUNDED_TIME_SHARE = 0.1
@@ -47,7 +48,9 @@ def _of_times(dialog: JobDialog, amounts: dict[str, float]) -> Iterator[Pair]:
 
 
 def _of_copies(dialog: JobDialog, amounts: dict[str, float]) -> Iterator[Pair]:
-    if "to copy" in amounts:
+    # A growing file makes the figure change before the next forecast has come.
+    is_recent = in_seconds(dialog.job.bridge.time_ns - dialog.job.forecast.preview.asked_ns) < _RECENT_SECONDS
+    if "to copy" in amounts and is_recent:
         new_ids = {task.vm for task in tasks_of(dialog) if task.kind.creates_vm}
         copies = [vm for vm in dialog.job.forecast.preview.vms if vm.id in new_ids]
         file_bytes = sum(disk.file_bytes for vm in copies for disk in vm.disks)
