@@ -90,15 +90,15 @@ class Observer:
         answers += find_lost_commands(self._before, self._after, self._own_vms, self._nodes_taken_out)
         return [answer for answer in answers if answer.code not in self._intended]
 
-    def find_starved_guests(self, trial: World) -> list[ObservedAnswer]:
-        """Return what guests lack once all have booted. `trial`: the job's simulation, which may be there already."""
+    def find_after_boots(self, trial: World, told: Iterable[AfterwardAnswer]) -> list[ObservedAnswer]:
+        """Return what only shows once all guests have booted. `trial`: the job's simulation, which may be there."""
         until_ns = self._sides.with_job.now_ns + nanoseconds(SECONDS_AFTER_JOB)
         with_job = trial if trial.now_ns == until_ns else self._with_job_at(until_ns)
+        answers: list[ObservedAnswer] = [*self._find_after_growth(with_job, told)]
         without_job = self._sides.without_job_at(with_job.now_ns) if may_starve(with_job) else None
-        if without_job is None:
-            return []
-        starved = find_starved(with_job, without_job, self._is_blamed_for_vm, self._is_late)
-        return [answer for answer in starved if answer.code not in self._intended]
+        if without_job is not None:
+            answers += find_starved(with_job, without_job, self._is_blamed_for_vm, self._is_late)
+        return [answer for answer in answers if answer.code not in self._intended]
 
     # Health's findings
 
@@ -120,6 +120,18 @@ class Observer:
         for key, predecessor in predecessors.items():
             if key in later and is_warning(later[key]):
                 yield answer_on_finding(self._after, now[key], predecessor)
+
+    def _find_after_growth(self, later: World, told: Iterable[AfterwardAnswer]) -> Iterator[FindingAnswer]:
+        """A start ends at about the startup memory. A guest only takes what it demands after that."""
+        was_running = {vm for vm in self._own_vms if vm in self._before.vms and self._before.vms[vm].is_running}
+        started = (self._after.vms[vm] for vm in self._own_vms - was_running if vm in later.cluster.vms)
+        if not any(later.cluster.vms[vm.id].assigned_bytes > vm.assigned_bytes for vm in started):
+            return
+        told_keys = {answer.finding_key for answer in told if isinstance(answer, FindingAnswer)}
+        now = quick_findings(later.cluster, later.now_ns)
+        suspects = [finding for finding in now.values() if is_warning(finding) and finding.key not in told_keys]
+        for key, predecessor in self._find_caused(suspects, now, later.now_ns).items():
+            yield answer_on_finding(later.cluster, now[key], predecessor)
 
     def _find_passing_findings(self, moment: FullMoment) -> Iterator[FindingAnswer]:
         """Redundancy that is only lost for the time of a job is no harm."""

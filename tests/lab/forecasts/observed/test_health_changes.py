@@ -67,3 +67,21 @@ def test_job_that_takes_out_no_node_answers_for_lost_redundancy() -> None:
     forecast = lab_of(nodes_of("AB", 64, "2022") + vms).forecast("live-migrate", vm="DC01", to="B")
 
     assert [answer.code for answer in forecast.harm.afterward if answer.warns] == ["together"]
+
+
+@pytest.mark.parametrize(("demand", "is_low"), [(0.9, True), (0.7, False)])
+def test_start_answers_for_the_memory_that_its_guest_takes_after_the_boot(demand: float, is_low: bool) -> None:
+    # Of 30 GB, 15 + 12 are 90 %. With its buffer, a demand of 0.9 takes 13 GB, which makes 93 %.
+    grower = f"""
+[[vm]]
+name = "GROWS"
+node = "A"
+state = "off"
+memory = {{ startup = "12 GB", minimum = "1 GB", maximum = "32 GB", dynamic = true }}
+load = {{ memory = {demand} }}
+"""
+    lab = lab_of(nodes_of("ABC", 32, "2022") + static_vm("BIG", "A", 15) + grower)
+
+    brief = lab.forecast("start", vm="GROWS").brief
+
+    assert ("A is low on memory" in brief.text, brief.rating.is_trouble) == (is_low, is_low)
