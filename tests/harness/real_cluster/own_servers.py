@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import socket
 import ssl
@@ -77,8 +78,10 @@ class MailServer:
 
     @contextmanager
     def running(self, tls: ssl.SSLContext | None = None) -> Iterator[MailServer]:
+        # Windows' usual loop would claim this thread's signals, and can't release them from the server's thread.
+        loop = asyncio.SelectorEventLoop()
         controller = Controller(
-            self, HOST, self.port, server_hostname="tests", tls_context=tls, authenticator=self._sign_in
+            self, HOST, self.port, loop, server_hostname="tests", tls_context=tls, authenticator=self._sign_in
         )
         controller.start()
         try:
