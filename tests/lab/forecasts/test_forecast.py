@@ -396,12 +396,11 @@ class Breaking(ProcessPoolExecutor):
 def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.lab.workers.process_pool.ProcessPoolExecutor", Breaking)
     pool = ForecastPool()
-    executor = pool._workers._ensure_executor()
-    assert isinstance(executor, Breaking)
+    first, second = pool._workers._ensure_executor()._workers
     found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
     assert found.result == "succeeded"
     pool.close()
-    assert executor.seen_at_shutdown == [True]
+    assert (first.seen_at_shutdown, second.seen_at_shutdown) == ([True], [True])
 
 
 def test_killed_forecast_process_loses_no_answer(

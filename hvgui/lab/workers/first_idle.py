@@ -1,0 +1,90 @@
+"""An executor that gives work to the first of its workers that is idle.
+
+A worker keeps what it has found out about a state, and a dialog's next question is about the same one. The processes of
+one `ProcessPoolExecutor` take turns, so each of them would have to work that out.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections import deque
+from collections.abc import Callable, Sequence
+from concurrent.futures import Executor, Future
+from concurrent.futures.process import BrokenProcessPool
+from functools import partial
+from typing import Any, NamedTuple
+
+
+class _Work(NamedTuple):
+    call: Callable[[], Any]
+    answer: Future[Any]
+
+
+class FirstIdleExecutor(Executor):
+    """Has a single queue for executors with one worker each. Any thread may call it."""
+
+    def __init__(self, workers: Sequence[Executor]) -> None:
+        self._workers = workers
+        self._lock = threading.Lock()
+        self._busy: set[Executor] = set()
+        self._waiting: deque[_Work] = deque()
+        self._is_shut_down = False
+
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+        """Run a function as soon as a worker is idle. If its process can't start, the future has BrokenProcessPool."""
+        answer: Future[T] = Future()
+        with self._lock:
+            if self._is_shut_down:
+                raise RuntimeError("the workers have been shut down")
+            self._waiting.append(_Work(partial(fn, *args, **kwargs), answer))
+        self._start_waiting()
+        return answer
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        """End the workers. Work that is still waiting is canceled, or else fails as it would in a broken pool."""
+        with self._lock:
+            self._is_shut_down = True
+            waiting, self._waiting = self._waiting, deque()
+        for work in waiting:
+            if cancel_futures:
+                work.answer.cancel()
+            if work.answer.set_running_or_notify_cancel():
+                work.answer.set_exception(BrokenProcessPool("the workers have been shut down"))
+        for worker in self._workers:
+            worker.shutdown(wait=wait)
+
+    def _start_waiting(self) -> None:
+        while taken := self._take_next():
+            worker, work = taken
+            try:
+                running = worker.submit(work.call)
+            except (OSError, RuntimeError) as error:
+                self._mark_idle(worker)
+                work.answer.set_exception(BrokenProcessPool(str(error)))
+            else:
+                running.add_done_callback(partial(self._finish, worker, work.answer))
+
+    def _take_next(self) -> tuple[Executor, _Work] | None:
+        with self._lock:
+            worker = next((worker for worker in self._workers if worker not in self._busy), None)
+            while worker is not None and self._waiting:
+                work = self._waiting.popleft()
+                if work.answer.set_running_or_notify_cancel():
+                    self._busy.add(worker)
+                    return worker, work
+        return None
+
+    def _finish(self, worker: Executor, answer: Future[Any], running: Future[Any]) -> None:
+        # Before the answer, so that a question which follows from it goes to the same worker.
+        self._mark_idle(worker)
+        error = running.exception()
+        if error is None:
+            answer.set_result(running.result())
+        else:
+            answer.set_exception(error)
+        if not isinstance(error, BrokenProcessPool):  # A broken executor calls this while it holds its own lock.
+            self._start_waiting()
+
+    def _mark_idle(self, worker: Executor) -> None:
+        with self._lock:
+            self._busy.discard(worker)
