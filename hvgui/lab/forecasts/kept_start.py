@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cached_property, lru_cache
+from typing import TYPE_CHECKING
 
 from hvgui.cluster.rules.vms.boots import demand_sums
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.requests.core.request import Request
 from hvgui.requests.verdicts.failures import FailureVerdicts
+
+if TYPE_CHECKING:
+    from hvgui.lab.forecasts.preview import SketchedTrial
 
 _SIMILAR_STATES: list[object] = []
 """`Cluster.similar_states` of all restored worlds. While the lab's clock runs, each question comes with another one."""
@@ -21,12 +25,22 @@ class KeptStart:
     def __init__(self, world: World) -> None:
         self.world = world
         self._checked_types: set[type[Request]] = set()
+        self._sketched: SketchedTrial | None = None
 
     @cached_property
     def verdicts(self) -> FailureVerdicts:
         """The verdicts on its failures."""
         demand_sums(self.world.cluster)  # once for all the copies on which they are tried
         return FailureVerdicts(self.world.cluster)
+
+    def keep_sketched(self, trial: SketchedTrial) -> None:
+        """Keep the trial of a sketch, whose verdict is usually the next question."""
+        self._sketched = trial
+
+    def take_sketched(self) -> SketchedTrial | None:
+        """Return the trial that was kept, and forget it."""
+        trial, self._sketched = self._sketched, None
+        return trial
 
     def index_for(self, requests: Sequence[Request]) -> None:
         """Build the indexes that the check of such requests needs, or each trial would build them on its own copy."""

@@ -5,19 +5,24 @@ from __future__ import annotations
 import random
 from contextlib import suppress
 
+import numpy as np
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab, RefusedError
 from hvgui.cluster import cluster as cluster_module
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
-from hvgui.lab.forecasts.preview import PreviewQuestion, preview, preview_from
+from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion, preview, preview_from
+from hvgui.lab.forecasts.trial.job_trial import JobTrial
 from hvgui.lab.what_if import trial
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.failover_rules import restarts
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 
 SPARE = static_vm("SMALL", "A", 2) + static_vm("LOW", "B", 6, 'priority = "low"')
@@ -87,6 +92,52 @@ def test_drafts_for_one_state_get_the_answers_that_each_would_get_alone(seed: in
 
     assert len({repr(answer.harm) for answer in alone}) > 2, "the drafts must differ"
     assert [(answer.harm, answer.tasks) for answer in in_a_row] == [(answer.harm, answer.tasks) for answer in alone]
+
+
+def drafts_for(lab: Lab, chance: random.Random) -> list[PreviewQuestion]:
+    vm = chance.choice(list(lab.vms))
+    target = chance.choice([node.id for node in lab.nodes if node.id != vm.owner])
+    disk = NewDisk(DiskKind.FIXED, "more", chance.randint(1, 40) * GIB, volume=0)
+    larger = replace(vm.memory.settings, startup_bytes=vm.memory_bytes + chance.randint(1, 3) * GIB)
+    return [
+        PreviewQuestion((LiveMigrate(vm.id, target),), (("vm_owner_node", vm.id),), migrating=vm.id),
+        PreviewQuestion((AddDisks(vm.id, (disk,)),), (BytesLeft(),)),
+        PreviewQuestion((SetMemory(vm.id, larger),), (("vm_memory_bytes", vm.id),)),
+        PreviewQuestion((DrainNode(vm.owner),), ()),
+    ]
+
+
+def judgment_of(answer) -> tuple:
+    lines = {metric: np.asarray(line).tolist() for metric, line in answer.values.items()}
+    ranges = answer.forecast and replace(answer.forecast, seconds_of_work=0.0)
+    return answer.refusals, answer.harm, answer.consequences, answer.tasks, answer.is_sketch, ranges, lines
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_verdict_after_a_sketch_is_the_one_without_it(seed: int) -> None:
+    lab = tight_lab(seed)
+    data = saved_world.snapshot(lab.world)
+    drafts = drafts_for(lab, random.Random(seed))
+    for question, other in zip(drafts, reversed(drafts), strict=True):
+        alone = judgment_of(preview(saved_world.restore(data), question))
+        for sketched in (question, other):
+            preview_from(data, lambda _: None, question=replace(sketched, is_sketch=True))
+            assert judgment_of(preview_from(data, lambda _: None, question=question)) == alone
+        assert judgment_of(preview_from(data, lambda _: None, question=question)) == alone, "asked again"
+
+
+def test_verdict_goes_on_with_the_trial_of_its_sketch_and_can_be_canceled(monkeypatch: pytest.MonkeyPatch) -> None:
+    def cancel(_fraction: float) -> None:
+        raise InterruptedError
+
+    lab = tight_lab(0)
+    data = saved_world.snapshot(lab.world)
+    question = drafts_for(lab, random.Random(0))[1]
+    preview_from(data, lambda _: None, question=replace(question, is_sketch=True))
+    monkeypatch.setattr(JobTrial, "apply", lambda *_: pytest.fail("tried again"))
+
+    with pytest.raises(InterruptedError):
+        preview_from(data, cancel, question=question)
 
 
 def test_another_disk_size_gets_its_own_answer_without_another_failover(monkeypatch: pytest.MonkeyPatch) -> None:
