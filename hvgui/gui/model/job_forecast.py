@@ -11,15 +11,16 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.values.units import NANOSECONDS, in_seconds
-from hvgui.gui.model.drift import DRIFT_MS
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.model.live_query import DEBOUNCE_MS, LiveQuery, no_answer
+from hvgui.gui.model.preview_start import PreviewStart
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
 
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion
+    from hvgui.lab.messages.frames import Frame
 
 SKETCH_FROM_VMS = 100
 """A smaller cluster is judged so quickly that a sketch would only delay its verdict."""
@@ -72,6 +73,7 @@ class JobForecast(QObject):
         self._question: PreviewQuestion | None = None
         self._why_failed = ""
         self._held_seconds: float | None = None
+        self._start = PreviewStart(bridge)
         self._query = LiveQuery("preview", bridge, self)
         self._query.answered.connect(self._on_answer)
         self._query.failed.connect(self._on_failure)
@@ -151,6 +153,7 @@ class JobForecast(QObject):
 
     def renew(self, *_: object) -> None:
         """Ask the same question again, because the cluster has changed."""
+        self._start.forget()
         self._query.refresh_in(DEBOUNCE_MS)
 
     def line(self, metric: Metric) -> tuple[Column, Column]:
@@ -165,15 +168,17 @@ class JobForecast(QObject):
         # After a failure, the card keeps saying so until there is a whole answer.
         awaits_lines = not has_lines and self.stage is not ForecastStage.FAILED
         is_sketch = is_large and bool(question.requests) and awaits_lines
-        return self._bridge.session.preview(replace(question, is_sketch=is_sketch))
+        return self._start.send(replace(question, is_sketch=is_sketch), may_keep_moment=self.is_coming)
 
     def _on_outdated(self) -> None:
+        self._start.forget()
         # The same question has another answer after a change to the lab, even while its clock is paused.
         if self._question is not None and self._held_seconds is None:
             self.stage = ForecastStage.ASKED
             self.changed.emit()
 
     def _on_answer(self, preview: Preview) -> None:
+        self._start.note_answer()
         if not self.is_current:
             self.replaced.emit()
         if preview.is_sketch and self.stage is ForecastStage.JUDGED and self.preview is not None:
@@ -182,6 +187,7 @@ class JobForecast(QObject):
         self.stage = ForecastStage.SKETCHED if preview.is_sketch else ForecastStage.JUDGED
         if preview.is_sketch:
             self._query.ask(at_once=True)
+        self._follow_drift()
         self.changed.emit()
 
     def _on_failure(self, why: str) -> None:
@@ -190,7 +196,10 @@ class JobForecast(QObject):
         self._why_failed = no_answer(why)
         self.changed.emit()
 
-    def _on_frame(self, _frame: object) -> None:
-        has_time_passed = abs(self._bridge.time_ns - self._query.asked_ns) >= NANOSECONDS
-        if has_time_passed and self.is_seen and not self._query.is_busy:
-            self._query.refresh_in(DRIFT_MS)
+    def _on_frame(self, frame: Frame) -> None:
+        self._start.note_frame(frame)
+        self._follow_drift()
+
+    def _follow_drift(self) -> None:
+        if self._start.has_time_passed and self.is_seen and not self._query.is_busy:
+            self._query.refresh_in(self._start.drift_wait_ms)

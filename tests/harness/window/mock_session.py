@@ -63,7 +63,11 @@ class MockSession:
         """Never answered."""
         return Future()
 
-    def preview(self, question: object) -> Future[object]:
+    def copy_for_previews(self) -> Future[object]:
+        """Never answered."""
+        return Future()
+
+    def preview(self, question: object, start: object = None) -> Future[object]:
         """Never answered."""
         return Future()
 

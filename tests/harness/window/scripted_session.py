@@ -67,7 +67,10 @@ class ScriptedSession:
         self.forecasts.append((request, future))
         return future
 
-    def preview(self, question: PreviewQuestion) -> Future[Preview]:
+    def copy_for_previews(self) -> Future[object]:
+        return Future()
+
+    def preview(self, question: PreviewQuestion, start: object = None) -> Future[Preview]:
         """Kept for the test to answer."""
         future: Future[Preview] = Future()
         self.previews.append((question, future))

@@ -101,7 +101,7 @@ def test_press_outlasts_a_change_of_the_lab(user: Newcomer) -> None:
 
 def test_press_says_that_it_was_not_carried_out_if_the_forecast_fails(user: Newcomer, monkeypatch) -> None:
     answer = Future()
-    dialog = press_before_forecast(user, lambda: monkeypatch.setattr(user.bridge.session, "preview", lambda _: answer))
+    dialog = press_before_forecast(user, lambda: monkeypatch.setattr(user.bridge.session, "preview", lambda *_: answer))
     answer.set_exception(RuntimeError("the worker died"))
     user.until(lambda: bool(dialog.job.forecast.failure))
     assert (dialog.job.phase, dialog.brief().rating) == (JobPhase.DRAFTING, Rating.UNKNOWN)
