@@ -1,7 +1,8 @@
 """Shares answers between states of a cluster that only differ in ordinary disk files, and in the space that they take.
 
 The drafts of a job on disks lead to such states, and so does a minute in which only files grow. An answer that is kept
-here may read everything else. Of files and of space, it has to note what it has read, and holds while that is the same.
+here may read everything else, apart from the operations that have ended. Of files and of space, it has to note what it
+has read, and holds while that is the same.
 """
 
 from __future__ import annotations
@@ -22,7 +23,8 @@ from hvgui.cluster.values.ids import NodeId
 _KEPT = 3
 """A job's trial asks about the cluster before it, after it, and once that has settled."""
 _ORDINARY_KINDS = (DiskKind.FIXED, DiskKind.DYNAMIC)
-_OTHER_FIELDS = attrgetter(*(name for name in ClusterRecord.__struct_fields__ if name not in ("vms", "volumes")))
+_COMPARED_APART = ("vms", "volumes", "operations")
+_OTHER_FIELDS = attrgetter(*(name for name in ClusterRecord.__struct_fields__ if name not in _COMPARED_APART))
 
 
 class _SimilarStates(NamedTuple):
@@ -96,6 +98,8 @@ def _is_similar(cluster: Cluster, record: ClusterRecord, other: ClusterRecord) -
     if len(record.vms) != len(other.vms) or len(record.volumes) != len(other.volumes):
         return False
     if _OTHER_FIELDS(record) != _OTHER_FIELDS(other):
+        return False
+    if record.operations.running != other.operations.running:
         return False
     vms = zip(record.vms, other.vms, strict=True)
     volumes = zip(record.volumes, other.volumes, strict=True)

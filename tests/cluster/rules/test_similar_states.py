@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.tasks import Operation, Operations
 from hvgui.cluster.records.vm_settings import DvdImage, GuestMemory, Load, LoadCurve, MemorySettings, StopAction
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.rules.similar_states import answers_of_similar_states
@@ -144,6 +145,15 @@ def test_any_other_change_makes_a_state_differ() -> None:
 
     for other in others:
         assert answers_of_similar_states(cluster) is not answers_of_similar_states(other)
+
+
+def test_operation_only_makes_a_state_differ_while_it_runs() -> None:
+    cluster = cluster_of(SHRUNK, vm_on(NODE2, 1))
+    answers = answers_of_similar_states(cluster)
+    expansion = Operation(1, "expand-disk", "VM1", 0, vm=1)
+
+    assert answers_of_similar_states(change(cluster.fork(), Operations(ended=(expansion,)))) is answers
+    assert answers_of_similar_states(change(cluster.fork(), Operations(running=(expansion,)))) is not answers
 
 
 def test_stored_copy_takes_no_answers_along() -> None:
