@@ -200,7 +200,7 @@ class UsualPeak:
         by_node: dict[NodeId, list[VirtualMachine]] = {}
         for vm, node in placed.items():
             by_node.setdefault(node, []).append(self._cluster.vms[vm])
-        return {node: self.wanted(vms)[_CPU] for node, vms in by_node.items()}
+        return {node: _processors_wanted(vms)[self._hours] for node, vms in by_node.items()}
 
     def _estimate_arriving(self, lost: Collection[NodeId]) -> dict[NodeId, _Hours]:
         """Estimate `_arriving` from the average load. As in a failover, each VM goes to the node with the fewest."""
@@ -228,11 +228,7 @@ class UsualPeak:
         wanted = np.zeros((2, WEEK_HOURS))
         if not vms:
             return wanted[:, self._hours]
-        # Each step works on all VMs at once, with a row for each.
-        shares = np.array([hourly(vm.load.cpu) for vm in vms])
-        np.minimum(shares, _column([vm.scheduling.limit_percent for vm in vms]) / 100.0, out=shares)
-        shares *= _column([vm.vcpus for vm in vms])
-        wanted[_CPU] = shares.sum(axis=0)
+        wanted[_CPU] = _processors_wanted(vms)
         wanted[_MEMORY] = sum([vm.memory.settings.startup_bytes for vm in vms if not vm.memory.settings.dynamic])
         if dynamic := [vm for vm in vms if vm.memory.settings.dynamic]:
             sizes = [vm.memory.settings for vm in dynamic]
@@ -247,6 +243,16 @@ class UsualPeak:
         if self._is_one_hour or by_hour.min() == by_hour.max():
             return replace(reason, is_of_one_hour=self._is_one_hour)
         return replace(reason, peak_ns=nanoseconds(int(by_hour.argmax()) * HOUR_SECONDS))
+
+
+def _processors_wanted(vms: Sequence[VirtualMachine]) -> _Hours:
+    """Return the logical processors that one or more VMs want together, in each hour of the week."""
+    # Each step works on all VMs at once, with a row for each.
+    shares = np.array([hourly(vm.load.cpu) for vm in vms])
+    np.minimum(shares, _column([vm.scheduling.limit_percent for vm in vms]) / 100.0, out=shares)
+    shares *= _column([vm.vcpus for vm in vms])
+    total: _Hours = shares.sum(axis=0)
+    return total
 
 
 def _want_the_same(vms: Sequence[VirtualMachine], others: Sequence[VirtualMachine]) -> bool:

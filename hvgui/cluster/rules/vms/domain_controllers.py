@@ -3,16 +3,24 @@
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 from hvgui.cluster.records.vms import VirtualMachine
 
 _NUMBERED = re.compile(r"(.*?[^\W\d_])[-_ .]?\d{1,3}")
 _CONTROLLER = re.compile(r"(?:^|[^a-z])(?:ad|adds|addc|[pb]?dc)$")
+_CACHED_NAMES = 16_384
+"""Each trial of a job looks at the names of all VMs again. This is twice as many as the largest cluster has."""
 
 
 def name_stem(vm: VirtualMachine) -> str:
     """Return a VM's name without its number. Empty: it has none."""
-    numbered = _NUMBERED.fullmatch(vm.name.partition(".")[0].casefold())
+    return _stem_of(vm.name)
+
+
+@lru_cache(maxsize=_CACHED_NAMES)
+def _stem_of(name: str) -> str:
+    numbered = _NUMBERED.fullmatch(name.partition(".")[0].casefold())
     if numbered is None:
         return ""
     return numbered[1]
@@ -20,14 +28,23 @@ def name_stem(vm: VirtualMachine) -> str:
 
 def controller_stem(vm: VirtualMachine) -> str:
     """Return what the names of one domain's controllers have in common. Its first one often has no number."""
-    return name_stem(vm) or vm.name.partition(".")[0].casefold()
+    return _controller_stem_of(vm.name)
+
+
+def _controller_stem_of(name: str) -> str:
+    return _stem_of(name) or name.partition(".")[0].casefold()
 
 
 def may_be_controller(vm: VirtualMachine) -> bool:
     """Return whether a VM is a domain controller, or is named like one. A name never counts against a fact."""
     if vm.guest.is_domain_controller:
         return True
-    return not vm.guest.is_no_controller and _CONTROLLER.search(controller_stem(vm)) is not None
+    return not vm.guest.is_no_controller and _is_controller_name(vm.name)
+
+
+@lru_cache(maxsize=_CACHED_NAMES)
+def _is_controller_name(name: str) -> bool:
+    return _CONTROLLER.search(_controller_stem_of(name)) is not None
 
 
 def advice_for_twin(*, may_be_controller: bool) -> str:
