@@ -201,7 +201,7 @@ class Distance(enum.Enum):
     """From 2016 on, where the cluster knows which site its nodes are in."""
 
 
-class HeartbeatSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+class HeartbeatSettings(msgspec.Struct, frozen=True, gc=False):
     """The six heartbeat properties of a cluster (`SameSubnetDelay` and so on)."""
 
     same_subnet_delay_ms: int = 1000
