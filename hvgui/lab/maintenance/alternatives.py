@@ -5,6 +5,7 @@ A finding for which none helps gets general advice instead.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import partial
 
@@ -12,7 +13,14 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.maintenance_plan import Alternative, FindingKind, MaintenanceForecast, NightFinding, OtherRun
+from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
+    FindingKind,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    NightFinding,
+    OtherRun,
+)
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.units import NANOSECONDS
@@ -51,10 +59,15 @@ def with_ways_out(
         return finding
 
     findings = list(map(with_later_start, findings))
-    uncertain = filter(is_uncertain, findings)
-    others = list(dict.fromkeys(way.choices for finding in uncertain for way in finding.ways_out))
-    results = yield [partial(try_choices, choices=choices) for choices in others]
-    nights = dict(zip(others, results, strict=True))
+    meant_for: defaultdict[MaintenanceChoices, list[NightFinding]] = defaultdict(list)
+    for finding in filter(is_uncertain, findings):
+        for way in finding.ways_out:
+            meant_for[way.choices].append(finding)
+    results = yield [
+        partial(try_choices, choices=choices, is_rejected=partial(_helps_none, targets, forecast.findings))
+        for choices, targets in meant_for.items()
+    ]
+    nights = dict(zip(meant_for, results, strict=True))
 
     def with_helpful_ways(finding: NightFinding) -> NightFinding:
         if not is_uncertain(finding):
@@ -62,7 +75,7 @@ def with_ways_out(
         helpful = []
         for way in finding.ways_out:
             tried = nights[way.choices]
-            if _helps(finding, tried, forecast):
+            if _helps(finding, forecast.findings, tried):
                 helpful.append(_with_effect(way, tried, forecast))
         return _with_ways_or_advice(finding, tuple(helpful), forecast)
 
@@ -95,7 +108,7 @@ def _verify_with_all_seeds(
             return ()
     tried: Tried = (yield [partial(try_choices, choices=way.choices)])[0]
     is_interrupted = not tried.night.cut_vms.isdisjoint(finding.vms)
-    if tried.night.stopped or is_interrupted or _prevents_plan(tried, forecast):
+    if tried.night.stopped or is_interrupted or _prevents_plan(forecast.findings, tried):
         return ()
     return (_with_effect(way, tried, forecast),)
 
@@ -119,16 +132,21 @@ def _with_ways_or_advice(
     return finding
 
 
-def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:
+def _helps_none(findings: Sequence[NightFinding], of_plan: Sequence[NightFinding], tried: Tried) -> bool:
+    """Return whether a night helps with none of some findings. Further warnings can't make it help."""
+    return not any(_helps(finding, of_plan, tried) for finding in findings)
+
+
+def _helps(finding: NightFinding, of_plan: Sequence[NightFinding], tried: Tried) -> bool:
     if not is_removed(finding, tried.findings):
         return False
     if tried.night.stopped and finding.rating is not Rating.BAD:
         return False  # The night may just have ended before the finding.
-    return not _prevents_plan(tried, forecast)
+    return not _prevents_plan(of_plan, tried)
 
 
-def _prevents_plan(tried: Tried, forecast: MaintenanceForecast) -> bool:
-    added_troubles = new_troubles(forecast.findings, tried.findings)
+def _prevents_plan(of_plan: Sequence[NightFinding], tried: Tried) -> bool:
+    added_troubles = new_troubles(of_plan, tried.findings)
     return any(trouble.rating is Rating.BAD and trouble.kind is not FindingKind.TOO_LONG for trouble in added_troubles)
 
 

@@ -32,6 +32,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
 from hvgui.lab.maintenance.findings import findings_of
+from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.side_effects import SideEffectWatch
 from hvgui.lab.maintenance.watching import NightWatch
 from hvgui.lab.what_if.trial import Pause
@@ -53,6 +54,10 @@ class Tried(msgspec.Struct, frozen=True):
 
     night: Night
     findings: tuple[NightFinding, ...]
+
+
+type Rejection = Callable[[Tried], bool]
+"""Says whether a night is of no use, whatever its side effects are. It has to be fit for another process."""
 
 
 class NightRun(msgspec.Struct, frozen=True):
@@ -132,10 +137,12 @@ def run_night(
     *,
     seed: int | None = None,
     on_step: Callable[[World], None] | None = None,
+    is_rejected: Rejection | None = None,
 ) -> NightRun:
     """Simulate the night on a copy of `start`, and return it with its findings.
 
-    `on_step` is called when maintenance has begun, and whenever its record has changed.
+    `on_step` is called when maintenance has begun, and whenever its record has changed. The findings of a night that
+    `is_rejected` lack its side effects, which take a quarter of the time.
     """
     world = start.fork(seed)
     watch = NightWatch(world)
@@ -162,7 +169,12 @@ def run_night(
         tuple(sorted(watch.offline)),
     )
     night = replace(night, move_range=_move_range(ended.cluster, night, watch))
-    return NightRun(night, findings_of(choices, night, watch, ended.cluster, side_effects), ended)
+    findings = findings_of(choices, night, watch, ended.cluster)
+    so_far = Tried(night, with_runs(findings, watch.before, choices, night, ()))
+    if is_rejected is not None and is_rejected(so_far):
+        return NightRun(night, so_far.findings, ended)
+    findings += tuple(side_effects.findings(watch, findings))
+    return NightRun(night, with_runs(findings, watch.before, choices, night, ()), ended)
 
 
 def _move_range(cluster: Cluster, night: Night, watch: NightWatch) -> TimeRange | None:
@@ -189,9 +201,11 @@ def steps_of_night(start: World, choices: MaintenanceChoices, pause: Pause, spre
     return Night(world.seed, start.now_ns, world.now_ns, stopped, node_nights(world.cluster, world.now_ns))
 
 
-def try_choices(start: World, pause: Pause, *, choices: MaintenanceChoices) -> Tried:
+def try_choices(
+    start: World, pause: Pause, *, choices: MaintenanceChoices, is_rejected: Rejection | None = None
+) -> Tried:
     """Return the night of some choices with its findings. This is a `Job`."""
-    tried = run_night(_at_its_start(start, choices, pause), choices, pause)
+    tried = run_night(_at_its_start(start, choices, pause), choices, pause, is_rejected=is_rejected)
     return Tried(tried.night, tried.findings)
 
 

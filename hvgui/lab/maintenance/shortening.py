@@ -278,6 +278,36 @@ def _combined(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:
 # What it's worth
 
 
+class _Yardstick(msgspec.Struct, frozen=True):
+    """What of a forecast decides whether another night is worth offering. It's small enough to go with each job."""
+
+    end_ns: int
+    findings: tuple[NightFinding, ...]
+    noticeable_seconds: float
+
+    def saved(self, tried: Tried) -> float:
+        """Return how many seconds shorter a night is, in whole minutes as a clock shows the two ends."""
+        return 60.0 * (self.end_ns // MINUTE_NS - tried.night.end_ns // MINUTE_NS)
+
+    def new_troubles(self, tried: Tried) -> list[NightFinding]:
+        """Return the warnings that only the other night has, except for that on its length."""
+        troubles = new_troubles(self.findings, tried.findings)
+        return [trouble for trouble in troubles if trouble.kind is not FindingKind.TOO_LONG]
+
+    def objection(self, tried: Tried) -> str:
+        """Return why no saving would justify a night, in whole sentences. Empty: there is no such reason."""
+        if stopped := tried.night.stopped:
+            return stopped
+        for trouble in self.new_troubles(tried):
+            if trouble.rating is Rating.BAD or trouble.kind in _INTERRUPTS:
+                return trouble.text
+        return ""
+
+    def rejects(self, tried: Tried) -> bool:
+        """Return whether a night saves too little, or has an objection against it."""
+        return self.saved(tried) < self.noticeable_seconds or bool(self.objection(tried))
+
+
 class _Judge:
     """Compares the nights of other choices with that of a forecast."""
 
@@ -287,10 +317,13 @@ class _Judge:
         self._night = forecast.night
         self._tried: dict[MaintenanceChoices, Tried] = {}
         self.noticeable_seconds = _noticeable_seconds(forecast.night)
+        self._yardstick = _Yardstick(forecast.night.end_ns, forecast.findings, self.noticeable_seconds)
 
     def simulate(self, ideas: Sequence[_Idea]) -> Rounds[None]:
         """Calculate the nights of some ideas."""
-        results = yield [partial(try_choices, choices=idea.choices) for idea in ideas]
+        results = yield [
+            partial(try_choices, choices=idea.choices, is_rejected=self._yardstick.rejects) for idea in ideas
+        ]
         self._tried.update(zip((idea.choices for idea in ideas), results, strict=True))
 
     def lucky(self, ideas: Sequence[_Idea]) -> Rounds[list[_Idea]]:
@@ -318,21 +351,16 @@ class _Judge:
         return format_minutes(abs(self.saved(idea)))
 
     def saved(self, idea: _Idea) -> float:
-        """Return how many seconds shorter its night is, in whole minutes as a clock shows the two ends."""
-        return 60.0 * (self._night.end_ns // MINUTE_NS - self._tried[idea.choices].night.end_ns // MINUTE_NS)
+        """Return how many seconds shorter its night is."""
+        return self._yardstick.saved(self._tried[idea.choices])
 
     def objection(self, idea: _Idea) -> str:
         """Return why no saving would justify it, in whole sentences. Empty: there is no such reason."""
-        if stopped := self._tried[idea.choices].night.stopped:
-            return stopped
-        for trouble in self._new_troubles(idea):
-            if trouble.rating is Rating.BAD or trouble.kind in _INTERRUPTS:
-                return trouble.text
-        return ""
+        return self._yardstick.objection(self._tried[idea.choices])
 
     def best_of(self, ideas: Sequence[_Idea]) -> _Idea | None:
         """Return the mildest idea that isn't noticeably slower than another one. None: none helps."""
-        good = [idea for idea in ideas if not self.objection(idea) and self.saved(idea) >= self.noticeable_seconds]
+        good = [idea for idea in ideas if not self._yardstick.rejects(self._tried[idea.choices])]
         most = max(map(self.saved, good), default=0.0)
         return next((idea for idea in good if self.saved(idea) > most - self.noticeable_seconds), None)
 
@@ -396,10 +424,6 @@ class _Judge:
             ways = [replace(way, effect=f"{way.effect} Some runs may still end after the window.") for way in tight]
         return replace(finding, ways_out=(*ways[:_MAX_WAYS_OUT], *finding.ways_out))
 
-    def _new_troubles(self, idea: _Idea) -> list[NightFinding]:
-        troubles = new_troubles(self._forecast.findings, self._tried[idea.choices].findings)
-        return [trouble for trouble in troubles if trouble.kind is not FindingKind.TOO_LONG]
-
     def _prices(self, idea: _Idea, least: float | None) -> Iterator[str]:
         """Yield the sentences on what is worse in its night."""
         night = self._tried[idea.choices].night
@@ -410,7 +434,7 @@ class _Judge:
                 yield "At times, it isn't known whether the cluster can sustain a node failure."
             else:
                 yield "At times, the cluster can sustain only one further node failure."
-        troubles = self._new_troubles(idea)
+        troubles = self._yardstick.new_troubles(self._tried[idea.choices])
         if troubles:
             yield troubles[0].text
         if len(troubles) > 1:

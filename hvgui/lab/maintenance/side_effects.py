@@ -1,10 +1,12 @@
 """Asks of a night what a job's trial asks of a drain: its checks, its last partners, and what it leaves behind.
 
 No drain is forecast for that. The night itself is looked at once while each batch is down, and once at its end.
+Those moments are kept, and only judged if the findings are asked for, because most alternatives are rejected without.
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator, Sequence
 from functools import partial
 from math import inf
@@ -34,7 +36,8 @@ _SHOWN_BY_THE_NIGHT = ("not-clustered", "protected", "drive-failing", WAITING_SU
 """The warnings of the plan's check that only foresee what has a finding of its own, if it comes true."""
 _MAX_VMS_OBSERVED = 8_000
 """Health's findings take as long as the turn of a node in the largest cluster. They are compared for the first batch,
-and for further ones until so many VMs have been looked at. The margins are compared for all."""
+and for further ones until so many VMs have been looked at. The margins are compared for all.
+It also limits the memory of the moments that are kept."""
 
 
 class SideEffectWatch:
@@ -48,27 +51,34 @@ class SideEffectWatch:
         self._without_night = CourseWithoutJob(start, self._requests)
         self._seen_batch: tuple[NodeId, ...] = ()
         self._observed_vm_count = 0
+        self._moments: deque[tuple[tuple[NodeId, ...], World]] = deque()
+        """The moments that are yet to be judged, with the nodes that were down. Without any, it's the end."""
         self._warnings: dict[str, tuple[tuple[NodeId, ...], AfterwardAnswer]] = {}
         """The first warning of each code, with the nodes that were down. Without any, it outlasts the night."""
 
     def look(self, world: World) -> None:
-        """Judge the cluster if the nodes of a batch have just gone down."""
+        """Note the cluster if the nodes of a batch have just gone down."""
         batch = world.cluster.maintenance.batch
         if batch == self._seen_batch or world.pending.is_half_done:
             return
         if batch and not any(world.cluster.nodes[node].is_up for node in batch):
             self._seen_batch = batch
-            observes = self._observed_vm_count < _MAX_VMS_OBSERVED
-            self._observed_vm_count += len(world.cluster.vms)
-            for warning in self._find_warnings(world.fork(), observes=observes, told=tuple(self._warnings)):
-                self._warnings.setdefault(warning.code, (batch, warning))
+            moment = world.fork()
+            if self._observed_vm_count < _MAX_VMS_OBSERVED:
+                self._observed_vm_count += len(world.cluster.vms)
+                moment.drop_caches()
+                self._moments.append((batch, moment))
+            else:
+                self._judge_kept_moments()
+                self._judge_batch(batch, moment, observes=False)
 
     def look_at_end(self, world: World) -> None:
-        """Judge the cluster that the night leaves behind."""
-        self._warnings.update((warning.code, ((), warning)) for warning in self._find_warnings(world))
+        """Note the cluster that the night leaves behind. The caller mustn't change it afterward."""
+        self._moments.append(((), world))
 
     def findings(self, watch: NightWatch, others: Sequence[NightFinding]) -> Iterator[NightFinding]:
-        """Yield what the `others` of the night's findings don't tell."""
+        """Yield what the `others` of the night's findings don't tell. All are warnings, and none is an interruption."""
+        self._judge_kept_moments()
         told = [Remark(other.rating, other.text, other.subject, NO_SUBJECT) for other in others]
         for caveat in self._warnings_of_checks(watch):
             if caveat.code == LAST_PARTNER:
@@ -82,6 +92,19 @@ class SideEffectWatch:
         for warning in untold_warnings([warning for _, warning in self._warnings.values()], told):
             batch, _ = self._warnings[warning.code]
             yield self._as_finding(batch, warning)
+
+    def _judge_kept_moments(self) -> None:
+        while self._moments:
+            self._pause()
+            batch, moment = self._moments.popleft()
+            if batch:
+                self._judge_batch(batch, moment, observes=True)
+            else:
+                self._warnings.update((warning.code, ((), warning)) for warning in self._find_warnings(moment))
+
+    def _judge_batch(self, batch: tuple[NodeId, ...], moment: World, *, observes: bool) -> None:
+        for warning in self._find_warnings(moment, observes=observes, told=tuple(self._warnings)):
+            self._warnings.setdefault(warning.code, (batch, warning))
 
     def _find_warnings(self, world: World, *, observes: bool = True, told: Sequence[str] = ()) -> list[AfterwardAnswer]:
         if self._choices.has_failure:

@@ -11,10 +11,11 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.afterward import FindingAnswer, StandingQuestion
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.harm_answer import HARM
-from hvgui.cluster.results.maintenance_plan import Downtime, FindingKind, MaintenanceChoices, NightFinding
+from hvgui.cluster.results.maintenance_plan import Downtime, FindingKind, MaintenanceChoices, NightFinding, Stage
 from hvgui.cluster.results.rating import Rating
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import run_night
+from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.side_effects import SideEffectWatch, _down_together
 from tests.harness.answers.left_behind import dynamic_vm, lab_of, nodes_of, static_vm
 from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, change_nodes
@@ -161,7 +162,7 @@ def test_batch_is_only_judged_once_all_of_its_nodes_are_down(monkeypatch) -> Non
     lab, watch = watch_that_finds(HARM, monkeypatch)
     cluster = lab.world.cluster.fork()
     in_batch = SimpleNamespace(maintenance=SimpleNamespace(batch=(NODE1, NODE2)), nodes=cluster.nodes, vms={})
-    world = SimpleNamespace(cluster=in_batch, pending=lab.world.pending, fork=lambda: None)
+    world = SimpleNamespace(cluster=in_batch, pending=lab.world.pending, fork=lab.world.fork)
 
     change_nodes(cluster, NODE1, state=NodeState.DOWN)
     watch.look(world)
@@ -169,6 +170,41 @@ def test_batch_is_only_judged_once_all_of_its_nodes_are_down(monkeypatch) -> Non
     change_nodes(cluster, NODE2, state=NodeState.DOWN)
     watch.look(world)
     assert told_by(watch) == ["worse"]
+
+
+@pytest.mark.parametrize("max_observed", [1, 8_000])
+def test_kept_moments_are_judged_as_they_would_be_at_once(max_observed: int, monkeypatch) -> None:
+    monkeypatch.setattr("hvgui.lab.maintenance.side_effects._MAX_VMS_OBSERVED", max_observed)
+    lab = lab_of(nodes_of("AB", 64, "2022") + PEAKING)
+    later = findings_of(lab, FindingKind.SIDE_EFFECT, (NODE1, NODE2))
+    look = SideEffectWatch.look
+
+    def look_and_judge(watch: SideEffectWatch, world) -> None:
+        look(watch, world)
+        watch._judge_kept_moments()
+
+    monkeypatch.setattr(SideEffectWatch, "look", look_and_judge)
+
+    assert findings_of(lab, FindingKind.SIDE_EFFECT, (NODE1, NODE2)) == later != []
+
+
+def test_plan_is_the_same_if_rejected_nights_are_judged_too(monkeypatch) -> None:
+    # Two of four nodes can't host these at 14:00. On the slow network, further ideas are tried, mostly in vain.
+    vms = "".join(dynamic_vm(f"RDS{number}", node, 4, 24) for number, node in enumerate("AABBCC"))
+    world = lab_of(nodes_of("ABCD", 64, "2022").replace("10 Gbit", "1 Gbit") + vms).world
+    choices = MaintenanceChoices(start_ns=0, install_seconds=300.0, restart_seconds=60.0)
+    judged = []
+    findings = SideEffectWatch.findings
+    monkeypatch.setattr(SideEffectWatch, "findings", lambda *arguments: judged.append(None) or findings(*arguments))
+    stages = (Stage.WAYS_OUT, Stage.SHORTCUTS)
+    forecast = plan_maintenance(world, choices, stages=stages)
+    count = len(judged)
+    assert any("Without " in shortcut.text for shortcut in forecast.shortcuts), "a side effect is named as a price"
+
+    monkeypatch.setattr("hvgui.lab.maintenance.night.run_night", lambda *arguments, **_: run_night(*arguments))
+
+    assert plan_maintenance(world, choices, stages=stages) == forecast
+    assert len(judged) - count > count
 
 
 def test_night_that_stops_has_no_afterward(monkeypatch) -> None:
