@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, configuring
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.checks.vms.partner_checks import last_partner_warnings
+from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.powershell import on_node
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
 from hvgui.requests.core.request import Request, no_such_vm, node_name
@@ -32,6 +33,13 @@ class JoinedRequest(Request, frozen=True):
         # Findings only warn, and one can take a look at all VMs of a volume.
         problems = self.own_problems(cluster)
         return blockers(with_findings(self, cluster, problems)) if blockers(problems) else ()
+
+    def obstacles(self, cluster: Cluster) -> tuple[Problem, ...]:
+        # What `check` adds to a request that isn't refused only warns, and nobody reads that here.
+        if lack := self.lack_of_cluster(cluster):
+            return lack
+        problems = self.own_problems(cluster)
+        return obstacles(with_findings(self, cluster, problems) if blockers(problems) else problems)
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return the blockers and warnings that follow from the lab's values, whether or not those were read."""

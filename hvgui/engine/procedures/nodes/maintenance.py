@@ -77,7 +77,7 @@ from hvgui.requests.checks.storage.pool_checks import heals_by_itself, turn_prob
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, UpdateFunctionalLevel, UpgradeNodes
-from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode, drain_refusals
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -174,7 +174,8 @@ def _why_not_drained(world: World) -> dict[NodeId, str]:
     cluster = world.cluster
     plan = world.cluster.maintenance
     for node in plan.batch:
-        if problems := DrainNode(node).obstacles(cluster):
+        # The whole check looks at every VM of the node, only to warn.
+        if drain_refusals(cluster, node) and (problems := DrainNode(node).obstacles(cluster)):
             return {node: problems[0].message}
         if interrupted := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts):
             return {node: interruption_text(cluster, interrupted)}

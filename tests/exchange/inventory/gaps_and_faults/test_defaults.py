@@ -359,6 +359,7 @@ def test_lab_carries_out_what_a_default_stood_against(row: Default, tmp_path: Pa
     cluster = lab.world.cluster
     request = row.probe(cluster)
     assert obstacles(request.check(cluster)), "what the cluster does by itself keeps to the present values"
+    assert request.obstacles(cluster) == obstacles(request.check(cluster))
     recorder = Recorder()
     assert run.apply(lab.world, request, recorder).accepted
     run.advance_to(lab.world, lab.world.now_ns + 30 * MINUTE_NS, recorder)
