@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.network.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages, nodes_with_outages
 from hvgui.cluster.values.ids import NodeId, VmId
 
 _STARTING = (VmState.STARTING, VmState.RESTORING)
@@ -19,9 +19,9 @@ def with_network_changes(
     cluster: Cluster, reported: dict[VmId, NodeId | None], details: EventDetails, subject: VmId | None
 ) -> EventDetails:
     """Return the details of an event with what isn't in `reported` yet, and update that. `subject`: the event's VM."""
-    outages = NetworkOutages(cluster)
-    if not outages.nodes and not reported:
+    if not reported and not nodes_with_outages(cluster):
         return details
+    outages = NetworkOutages(cluster)
     disconnected = []
     reconnected = []
     for vm_id in _candidates(cluster, outages, reported, subject):

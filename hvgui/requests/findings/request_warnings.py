@@ -168,6 +168,8 @@ def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFindi
             for finding in finder(cluster, effect):
                 if effect.action in finding.endangers:
                     findings.setdefault((finding.key, finding.title), finding)
+    if not findings:
+        return []
     return sorted(_without_symptoms(findings.values()), key=lambda finding: finding.severity.place)
 
 

@@ -47,7 +47,8 @@ def manual_service_findings(cluster: Cluster, effect: Effect) -> Iterator[Health
 
 def firewall_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on nodes whose firewall is closed, as long as the cluster hasn't removed them for it."""
-    for node in (cluster.nodes[node] for node in effect.nodes):
+    for node_id in effect.nodes:
+        node = cluster.nodes[node_id]
         is_closed = node.blocks_cluster_traffic or not node.installation.firewall_open
         if is_closed and node.is_up:
             title = f"{node.name} has a firewall that blocks cluster traffic"
@@ -58,7 +59,8 @@ def firewall_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFindin
 
 def missing_network_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on nodes that have no adapter on a network which the VMs of an effect use."""
-    for node in (cluster.nodes[node] for node in effect.nodes):
+    for node_id in effect.nodes:
+        node = cluster.nodes[node_id]
         missing = [network for network in cluster.networks.values() if (node.id, network.id) not in cluster.links]
         if not missing or not source_of(cluster, Topic.NETWORKS, node).is_known:
             continue

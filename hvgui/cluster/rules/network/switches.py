@@ -205,9 +205,7 @@ class NetworkOutages:
         self._cluster = cluster
         self._down, self._lost = _down_and_lost_links(cluster)
         self._unbound = unbound_switches(cluster)
-        self.nodes: list[NodeId] = []
-        if self._lost or self._unbound:  # Every event asks.
-            self.nodes = sorted({node for node, _ in (*self._lost, *self._unbound)})
+        self.nodes = nodes_with_outages(cluster)
 
     def network(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return the name of a network that the VM doesn't have on a node. Empty: it has all of them."""
@@ -253,6 +251,13 @@ def vms_without_network(cluster: Cluster) -> list[VmId]:
     outages = NetworkOutages(cluster)
     vms = (cluster.vms[vm] for node in outages.nodes for vm in sorted(cluster.vms_on(node)))
     return [vm.id for vm in vms if outages.affects(vm)]
+
+
+@remembered
+def nodes_with_outages(cluster: Cluster) -> list[NodeId]:
+    """Return the nodes of `NetworkOutages`. Every event asks, and mostly there are none."""
+    _, lost = _down_and_lost_links(cluster)
+    return sorted({node for node, _ in (*lost, *unbound_switches(cluster))})
 
 
 @remembered

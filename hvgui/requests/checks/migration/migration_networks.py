@@ -17,7 +17,7 @@ from hvgui.cluster.rules.live_migration import (
     smb_limit,
 )
 from hvgui.cluster.rules.network.connectivity import are_joined
-from hvgui.cluster.rules.network.switchless import seconds_to_find
+from hvgui.cluster.rules.network.switchless import direct_networks, seconds_to_find
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_link_speed, format_seconds
@@ -193,7 +193,8 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
     host_choices = (cluster.nodes[vm.owner].migration_networks, cluster.nodes[to].migration_networks)
     if wanted is None and host_choices != (None, None):
         problems = tuple(_host_problems(cluster, vm, to, network))
-    if wanted is None and (seconds := seconds_to_find(cluster, network_order(cluster, vm), network.id)):
+    may_be_late = wanted is None and bool(direct_networks(cluster))
+    if may_be_late and (seconds := seconds_to_find(cluster, network_order(cluster, vm), network.id)):
         text = f"The migration begins an estimated {format_seconds(seconds)} late, because the cluster tries the direct"
         problems += (
             warning("late-network", f"{text} networks of other nodes before {network.name}.", subject=network.name),
