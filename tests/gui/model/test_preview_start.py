@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 from PySide6.QtCore import QTimer
 
+from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.gui.model.drift import DRIFT_MS
 from hvgui.gui.model.job_forecast import JobForecast, SentForecast
@@ -70,6 +71,7 @@ def test_edit_and_its_verdict_start_from_the_moment_of_the_last_answer(dialog: D
 CHANGES = {
     "drift is due": lambda dialog: dialog.let_pass(3),
     "request": lambda dialog: dialog.session.command("Crash NODE1"),
+    "event": lambda dialog: dialog.session.say(events=(Event(1, 0, Level.INFORMATION, "test", "A node is down."),)),
     "task ends": lambda dialog: dialog.session.say(ended_tasks=(ENDED,)),
     "pause": lambda dialog: dialog.session.pause(),
     "renewal": lambda dialog: dialog.forecast.renew(),

@@ -15,7 +15,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion, preview, preview_from
-from hvgui.lab.forecasts.trial.job_trial import JobTrial
+from hvgui.lab.forecasts.trial import job_trial
 from hvgui.lab.what_if import trial
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.failover_rules import restarts
@@ -134,10 +134,25 @@ def test_verdict_goes_on_with_the_trial_of_its_sketch_and_can_be_canceled(monkey
     data = saved_world.snapshot(lab.world)
     question = drafts_for(lab, random.Random(0))[1]
     preview_from(data, lambda _: None, question=replace(question, is_sketch=True))
-    monkeypatch.setattr(JobTrial, "apply", lambda *_: pytest.fail("tried again"))
+    monkeypatch.setattr(job_trial.JobTrial, "apply", lambda *_: pytest.fail("tried again"))
 
     with pytest.raises(InterruptedError):
         preview_from(data, cancel, question=question)
+
+
+def test_verdict_assesses_the_end_of_the_job_although_the_sketch_went_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    def note_time(before, after, *arguments, **options):
+        assessed_ns.append(after.now_ns)
+        return assess(before, after, *arguments, **options)
+
+    lab = tight_lab(0)
+    assessed_ns, assess = [], job_trial.consequences
+    monkeypatch.setattr(job_trial, "consequences", note_time)
+
+    answer = preview(lab.world.fork(), replace(drafts_for(lab, random.Random(0))[1], min_seconds=3600))
+
+    assert answer.seconds[-1] > answer.duration_seconds + 60
+    assert assessed_ns == [answer.asked_ns + round(answer.duration_seconds * 1e9)]
 
 
 def test_another_disk_size_gets_its_own_answer_without_another_failover(monkeypatch: pytest.MonkeyPatch) -> None:

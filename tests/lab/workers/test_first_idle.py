@@ -63,10 +63,12 @@ def test_shutdown_leaves_nobody_waiting(cancels: bool) -> None:
 def test_questions_in_a_row_reach_one_process_although_there_are_two() -> None:
     pool = ForecastPool()
     try:
-        together = [pool._workers.submit(os.getpid) for _ in range(2)]
-        first, _ = (answer.result(120) for answer in together)
+        started = set()
+        while len(started) < 2:
+            together = [pool._workers.submit(os.getpid) for _ in range(2)]
+            started.update(answer.result(120) for answer in together)
         in_a_row = {pool._workers.submit(os.getpid).result(120) for _ in range(6)}
     finally:
         pool.close()
 
-    assert in_a_row == {first}
+    assert len(in_a_row) == 1
