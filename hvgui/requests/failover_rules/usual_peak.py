@@ -197,10 +197,13 @@ class UsualPeak:
 
     def _arriving(self, placed: Mapping[VmId, NodeId]) -> dict[NodeId, _Hours]:
         """Return the processor load that each node gets from the VMs that restart on it."""
-        by_node: dict[NodeId, list[VirtualMachine]] = {}
-        for vm, node in placed.items():
-            by_node.setdefault(node, []).append(self._cluster.vms[vm])
-        return {node: _processors_wanted(vms)[self._hours] for node, vms in by_node.items()}
+        if not placed:
+            return {}
+        wanted = _processors_wanted([self._cluster.vms[vm] for vm in placed])[:, self._hours]
+        by_node: dict[NodeId, _Hours] = {}
+        for node, row in zip(placed.values(), wanted, strict=True):
+            by_node[node] = by_node[node] + row if node in by_node else row
+        return by_node
 
     def _estimate_arriving(self, lost: Collection[NodeId]) -> dict[NodeId, _Hours]:
         """Estimate `_arriving` from the average load. As in a failover, each VM goes to the node with the fewest."""
@@ -228,7 +231,7 @@ class UsualPeak:
         wanted = np.zeros((2, WEEK_HOURS))
         if not vms:
             return wanted[:, self._hours]
-        wanted[_CPU] = _processors_wanted(vms)
+        wanted[_CPU] = _processors_wanted(vms).sum(axis=0)
         wanted[_MEMORY] = sum([vm.memory.settings.startup_bytes for vm in vms if not vm.memory.settings.dynamic])
         if dynamic := [vm for vm in vms if vm.memory.settings.dynamic]:
             sizes = [vm.memory.settings for vm in dynamic]
@@ -246,13 +249,11 @@ class UsualPeak:
 
 
 def _processors_wanted(vms: Sequence[VirtualMachine]) -> _Hours:
-    """Return the logical processors that one or more VMs want together, in each hour of the week."""
-    # Each step works on all VMs at once, with a row for each.
+    """Return a row for each of one or more VMs, with the logical processors that it wants in each hour of the week."""
     shares = np.array([hourly(vm.load.cpu) for vm in vms])
     np.minimum(shares, _column([vm.scheduling.limit_percent for vm in vms]) / 100.0, out=shares)
     shares *= _column([vm.vcpus for vm in vms])
-    total: _Hours = shares.sum(axis=0)
-    return total
+    return shares
 
 
 def _want_the_same(vms: Sequence[VirtualMachine], others: Sequence[VirtualMachine]) -> bool:

@@ -9,12 +9,15 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, San, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import Operation, Operations
 from hvgui.cluster.records.vm_settings import DvdImage, GuestMemory, Load, LoadCurve, MemorySettings, StopAction
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.rules.similar_states import answers_of_similar_states
 from hvgui.cluster.values.units import GIB, MIB, TIB
+from hvgui.lab.findings import evidence as evidence_module
+from hvgui.lab.findings.evidence import Evidence
 from hvgui.lab.forecasts.observed.health_changes import quick_findings
 from hvgui.requests.checks.nodes.drain_checks import bound_vms
 from hvgui.requests.failover_rules import restarts
@@ -190,3 +193,57 @@ def test_answers_after_edits_of_disks_are_those_of_a_new_cluster(seed: int) -> N
         cluster = with_free_bytes(cluster, dice.choice((0, 1, 3, 8, 20, 500, 600)) * GIB, dice.randrange(2))
 
         assert _answers(cluster) == _answers(Cluster(cluster.record()))
+
+
+def _tied_vms(cluster: Cluster) -> list:
+    evidence = Evidence(cluster)
+    evidence.may_place = False
+    return [vm.id for vm in cluster.vms.values() if evidence.stays_offline(vm)]
+
+
+def _after_any_change(dice: Random, cluster: Cluster) -> Cluster:
+    vm = dice.choice(list(cluster.vms.values()))
+    node = dice.choice(list(cluster.nodes.values()))
+    records = (
+        replace(vm, owner=node.id),
+        replace(vm, possible_owners=dice.choice((None, (vm.owner,), tuple({vm.owner, node.id})))),
+        replace(vm, dvd=dice.choice((None, DvdImage("C:\\setup.iso", vm.owner)))),
+        replace(node, state=dice.choice((NodeState.UP, NodeState.PAUSED))),
+    )
+    return change(cluster.fork(), dice.choice(records))
+
+
+@pytest.mark.quick_cases("1", "2")
+@pytest.mark.parametrize("seed", range(30))
+def test_ties_and_findings_after_any_changes_are_those_of_a_new_cluster(seed: int) -> None:
+    dice, cluster = Random(seed), Cluster(tight_cluster(seed))
+    for _ in range(12):
+        cluster = _after_any_change(dice, cluster)
+        new = Cluster(cluster.record())
+
+        assert (_tied_vms(cluster), quick_findings(cluster, 0)) == (_tied_vms(new), quick_findings(new, 0))
+
+
+def test_tie_is_only_looked_at_again_when_its_cause_may_have_gone(monkeypatch) -> None:
+    cluster = cluster_of(vm_on(NODE1, 0, possible_owners=(NODE1, NODE2)), vm_on(NODE1, 1))
+    cluster = change_nodes(cluster, NODE2, state=NodeState.PAUSED)
+    assert _tied_vms(cluster) == [0]
+    asked, refusal_of = [], evidence_module.refusal_of
+    monkeypatch.setattr(
+        evidence_module, "refusal_of", lambda *given, **more: asked.append(given[1][0].id) or refusal_of(*given, **more)
+    )
+
+    assert _tied_vms(change(cluster.fork(), cluster.vms[1], vcpus=1, owner=NODE2)) == [0]
+    assert 0 not in asked
+    assert _tied_vms(change_nodes(cluster.fork(), NODE2, state=NodeState.UP)) == []
+
+
+def test_vm_that_lacks_room_elsewhere_is_not_tied_once_there_is_room() -> None:
+    cluster = cluster_of(vm_on(NODE1, 0), vm_on(NODE2, 1), nodes=2)
+    limits = replace(cluster.profile.limits, running_vms_per_node=1)
+    cluster = change(cluster, replace(cluster.profile, limits=limits))
+    assert 0 in _tied_vms(cluster)
+
+    cluster.remove_vm(1)
+
+    assert _tied_vms(cluster) == []
