@@ -45,3 +45,7 @@ def crashing(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
 def raising(_: bytes, _on_progress: ProgressCallback) -> int:
     """Raise an error."""
     raise ZeroDivisionError("a bug")
+
+
+def process_id(_data: object, _on_progress: object) -> int:
+    return os.getpid()

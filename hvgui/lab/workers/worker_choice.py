@@ -1,4 +1,4 @@
-"""An executor that gives work to the first of its workers that is idle.
+"""An executor that keeps its first worker for the previews of dialogs, as far as other workers are idle.
 
 A worker keeps what it has found out about a state, and a dialog's next question is about the same one. The processes of
 one `ProcessPoolExecutor` take turns, so each of them would have to work that out.
@@ -18,25 +18,34 @@ from typing import Any, NamedTuple
 class _Work(NamedTuple):
     call: Callable[[], Any]
     answer: Future[Any]
+    wants_first: bool
 
 
-class FirstIdleExecutor(Executor):
+class ChoosingExecutor(Executor):
     """Has a single queue for executors with one worker each. Any thread may call it."""
 
     def __init__(self, workers: Sequence[Executor]) -> None:
         self._workers = workers
         self._lock = threading.Lock()
+        self._started: set[Executor] = set()
         self._busy: set[Executor] = set()
         self._waiting: deque[_Work] = deque()
         self._is_shut_down = False
 
     def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Run a function as soon as a worker is idle. If its process can't start, the future has BrokenProcessPool."""
+        return self._enqueue(partial(fn, *args, **kwargs), wants_first=False)
+
+    def submit_to_first[T](self, call: Callable[[], T]) -> Future[T]:
+        """Like `submit`, for work that the first worker should get if it's idle."""
+        return self._enqueue(call, wants_first=True)
+
+    def _enqueue[T](self, call: Callable[[], T], *, wants_first: bool) -> Future[T]:
         answer: Future[T] = Future()
         with self._lock:
             if self._is_shut_down:
                 raise RuntimeError("the workers have been shut down")
-            self._waiting.append(_Work(partial(fn, *args, **kwargs), answer))
+            self._waiting.append(_Work(call, answer, wants_first))
         self._start_waiting()
         return answer
 
@@ -44,7 +53,8 @@ class FirstIdleExecutor(Executor):
         """End the workers. Work that is still waiting is canceled, or else fails as it would in a broken pool."""
         with self._lock:
             self._is_shut_down = True
-            waiting, self._waiting = self._waiting, deque()
+            waiting = tuple(self._waiting)
+            self._waiting.clear()
         for work in waiting:
             if cancel_futures:
                 work.answer.cancel()
@@ -66,13 +76,22 @@ class FirstIdleExecutor(Executor):
 
     def _take_next(self) -> tuple[Executor, _Work] | None:
         with self._lock:
-            worker = next((worker for worker in self._workers if worker not in self._busy), None)
-            while worker is not None and self._waiting:
+            idle = [worker for worker in self._workers if worker not in self._busy]
+            while idle and self._waiting:
                 work = self._waiting.popleft()
                 if work.answer.set_running_or_notify_cancel():
+                    worker = self._choose(idle, work)
+                    self._started.add(worker)
                     self._busy.add(worker)
                     return worker, work
         return None
+
+    def _choose(self, idle: Sequence[Executor], work: _Work) -> Executor:
+        """Keeping the first worker free isn't worth another process."""
+        started = [worker for worker in idle if worker in self._started]
+        if work.wants_first or not started:
+            return idle[0]
+        return started[-1]
 
     def _finish(self, worker: Executor, answer: Future[Any], running: Future[Any]) -> None:
         # Before the answer, so that a question which follows from it goes to the same worker.

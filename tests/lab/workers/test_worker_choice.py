@@ -1,4 +1,4 @@
-"""Work goes to the first idle worker, which has the state of the question before it."""
+"""Previews go to the first worker, which has the state of the one before, and other work keeps out of their way."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from concurrent.futures.process import BrokenProcessPool
 import pytest
 
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
-from hvgui.lab.workers.first_idle import FirstIdleExecutor
+from hvgui.lab.workers.worker_choice import ChoosingExecutor
+from tests.harness.answers.slow_questions import process_id
 
 
 class Worker(Executor):
@@ -29,16 +30,32 @@ class Worker(Executor):
 
 def test_question_that_follows_from_an_answer_goes_to_the_same_worker() -> None:
     first, second = Worker(), Worker()
-    executor = FirstIdleExecutor([first, second])
-    executor.submit(str, "sketch").add_done_callback(lambda _: executor.submit(str, "verdict"))
+    executor = ChoosingExecutor([first, second])
+    executor.submit_to_first(lambda: "sketch").add_done_callback(lambda _: executor.submit_to_first(lambda: "verdict"))
     first.finish()
 
     assert ([call() for call, _ in first.work], second.work) == (["sketch", "verdict"], [])
 
 
+def test_other_work_leaves_the_first_worker_to_previews_once_a_second_has_started() -> None:
+    first, second = Worker(), Worker()
+    executor = ChoosingExecutor([first, second])
+    executor.submit(str, "alone")
+    first.finish()
+    executor.submit(str, "needs no second process")
+    executor.submit(str, "beside it")
+    first.finish()
+    second.finish()
+    executor.submit(str, "health")
+    executor.submit_to_first(lambda: "preview")
+
+    assert [call() for call, _ in first.work] == ["alone", "needs no second process", "preview"]
+    assert [call() for call, _ in second.work] == ["beside it", "health"]
+
+
 def test_waiting_work_takes_the_worker_that_is_idle_next_unless_it_was_canceled() -> None:
     first, second = Worker(), Worker()
-    executor = FirstIdleExecutor([first, second])
+    executor = ChoosingExecutor([first, second])
     long, short, canceled, waiting = (executor.submit(str, number) for number in range(4))
     assert canceled.cancel()
     second.finish()
@@ -49,7 +66,7 @@ def test_waiting_work_takes_the_worker_that_is_idle_next_unless_it_was_canceled(
 
 @pytest.mark.parametrize("cancels", [True, False])
 def test_shutdown_leaves_nobody_waiting(cancels: bool) -> None:
-    executor = FirstIdleExecutor([Worker()])
+    executor = ChoosingExecutor([Worker()])
     executor.submit(str)
     waiting = executor.submit(str)
     executor.shutdown(cancel_futures=cancels)
@@ -60,15 +77,19 @@ def test_shutdown_leaves_nobody_waiting(cancels: bool) -> None:
 
 
 @pytest.mark.thorough
-def test_questions_in_a_row_reach_one_process_although_there_are_two() -> None:
+def test_previews_have_one_process_and_other_questions_the_other() -> None:
     pool = ForecastPool()
     try:
         started = set()
         while len(started) < 2:
             together = [pool._workers.submit(os.getpid) for _ in range(2)]
             started.update(answer.result(120) for answer in together)
-        in_a_row = {pool._workers.submit(os.getpid).result(120) for _ in range(6)}
+        previews, others = (
+            {pool.beside(process_id, None, is_preview=is_preview).future.result(120) for _ in range(4)}
+            for is_preview in (True, False)
+        )
     finally:
         pool.close()
 
-    assert len(in_a_row) == 1
+    assert len(previews) == len(others) == 1
+    assert previews != others
