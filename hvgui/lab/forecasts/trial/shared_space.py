@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
 
 from hvgui.cluster.records.vms import growth_at_start
 from hvgui.cluster.results.afterward import AfterwardAnswer, days_by_place_name
@@ -19,22 +21,39 @@ _SHARE_CODES = (LITTLE_ROOM, FILLS_VOLUME)
 _SPACE_CODES = (*_SHARE_CODES, "overcommitted")
 
 
-def check_beside_late_files(world: World, request: Request) -> list[Problem]:
-    """Return a request's warnings on space once the running imports and moves have their memory files."""
-    changes = list(_list_late_changes(world))
+class SpaceOfAll(NamedTuple):
+    """What the check of a job's last request says on space, once the other requests have ended."""
+
+    warnings: Sequence[Problem] = ()
+    relieved: Collection[str] = ()
+    """The names of the places that have more room by then, because a move copies files that are already there."""
+
+
+def check_beside_late_files(world: World, request: Request) -> SpaceOfAll:
+    """Check a request as if the running imports and moves had their memory files, and had deleted their originals."""
+    changes = Counter[StoragePlace]()
+    for place, more_bytes in _list_late_changes(world):
+        changes[place] += more_bytes
     if not changes:
-        return []
+        return SpaceOfAll()
     cluster = world.cluster.fork()
-    for place, more_bytes in changes:
+    for place, more_bytes in changes.items():
         put_used_bytes(cluster, place, more_bytes)
-    return [problem for problem in request.check(cluster) if problem.code in _SPACE_CODES]
+    warnings = [problem for problem in request.check(cluster) if problem.code in _SPACE_CODES]
+    return SpaceOfAll(warnings, {place.name_in(cluster) for place, more_bytes in changes.items() if more_bytes < 0})
 
 
-def with_space_of_all(problems: Sequence[Problem], on_space: Sequence[Problem]) -> list[Problem]:
-    """Return the problems with the warnings `on_space` in place of those that only count a part of the job."""
-    of_all = {_topic_of(warning): warning for warning in on_space}
-    replaced = (of_all.get(_topic_of(problem), problem) for problem in problems)
-    return list(dict.fromkeys((*replaced, *on_space)))
+def with_space_of_all(problems: Sequence[Problem], of_last: Sequence[Problem], space: SpaceOfAll) -> list[Problem]:
+    """Return the problems with the warnings on `space` in place of those that only count a part of the job.
+
+    `of_last`: those of the problems that the last request has had. Only there is a missing warning a good sign.
+    """
+    of_all = {_topic_of(warning): warning for warning in space.warnings}
+    doubted = (problem for problem in of_last if problem.code in _SHARE_CODES and problem.subject in space.relieved)
+    gone = {_topic_of(problem) for problem in doubted} - of_all.keys()
+    kept = (problem for problem in problems if _topic_of(problem) not in gone)
+    replaced = (of_all.get(_topic_of(problem), problem) for problem in kept)
+    return list(dict.fromkeys((*replaced, *space.warnings)))
 
 
 def with_days_of_trial(problems: Sequence[Problem], answers: Sequence[AfterwardAnswer]) -> list[Problem]:

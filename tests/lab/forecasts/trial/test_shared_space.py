@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
@@ -34,3 +35,23 @@ def test_two_moves_have_one_warning_with_both_memory_files(present_gib, code, te
     (warning,) = (problem for problem in trial.problems if problem.code in (LITTLE_ROOM, FILLS_VOLUME))
     assert warning.code == code
     assert text in warning.message.replace("\N{NO-BREAK SPACE}", " ")
+
+
+@pytest.mark.parametrize("other_count", [1, 2])
+@pytest.mark.parametrize(("present_gib", "warns"), [(690, False), (760, True)])
+def test_second_copy_of_a_file_that_stays_on_its_volume_does_not_last(present_gib, warns, other_count):
+    split = guest_of(0, 20)
+    stays = replace(guest_of(0, 100, VOLUME2).disks[0], name="stays", path="stays.vhdx", controller_location=1)
+    others = [guest_of(vm, 5) for vm in range(2, 2 + other_count)]
+    cluster = cluster_with(replace(split, disks=(*split.disks, stays)), guest_of(1, present_gib, VOLUME2), *others)
+    moves = [MoveStorage(vm.id, VOLUME2) for vm in (split, *others)]
+    trial = JobTrial(new_world(cluster.record(), 1), moves, Recorder())
+    for move in moves:
+        assert trial.apply(move).accepted
+
+    warnings = [problem for problem in trial.problems if problem.code in (LITTLE_ROOM, FILLS_VOLUME)]
+    trial.run_to_end(lambda: False)
+
+    volume = trial.fork.cluster.volumes[VOLUME2]
+    assert (volume.used_bytes / volume.size_bytes > 0.85) is warns
+    assert [warning.option.left_bytes for warning in warnings] == [volume.size_bytes - volume.used_bytes] * warns
