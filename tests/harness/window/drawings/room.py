@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
+from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, in_seconds
@@ -64,6 +65,8 @@ def _of_volumes(dialog: JobDialog) -> Iterator[Pair]:
             yield Pair("the room of a volume", option.room_bytes, known_room(cluster, option.place), _GROWTH_SHARE)
             left_bytes = option.room_bytes - option.needed_bytes
             figure = f"Leaves {format_bytes(left_bytes)}" if left_bytes >= 0 else f"Lacks {format_bytes(-left_bytes)}"
+            if option.no_access or volume.state is VolumeState.OFFLINE:
+                figure = "Unavailable"
             name, shown, *_ = chooser.model().index(row, 0).data().split(". ")
             yield Pair("a volume's card", [name, shown], [volume.name, figure])
 
