@@ -51,12 +51,12 @@ class Timing:
         tables = self._tables
         timings = self._timings
         rows = np.array([step.vm for step in steps], dtype=np.int64)
-        rates = np.array(
-            [tables.rate[tables.network[step.vm], step.source, step.target] for step in steps], dtype=np.float64
-        )
+        link_rates = [tables.rate[tables.network[step.vm], step.source, step.target] for step in steps]
+        rates = np.array(link_rates, dtype=np.float64)
         cores = self.cores(steps, np.zeros(len(steps)) if busy is None else busy)
         compressing = cores * timings.compression_core_bytes_per_second / timings.idle_compression
-        rates = np.minimum(rates / sharing, np.where(cores > 0.0, compressing, np.inf))
+        processor_limits = np.where(cores > 0.0, compressing, np.inf)
+        rates = np.minimum(rates / sharing, processor_limits)
         seconds, blackouts = np.zeros((2, len(steps)))
         for chosen, applied_timings in ((cores > 0.0, timings), (cores <= 0.0, uncompressed(timings))):
             vms = [self._vms[row] for row in rows[chosen].tolist()]

@@ -246,9 +246,9 @@ class Reach:
                 pair = np.where(side[:, np.newaxis] == side, pair, 0.0)
             if window > 0:
                 round_trips = 2.0 * (latencies[:, np.newaxis] + latencies)
-                pair = np.minimum(
-                    pair, np.divide(window, round_trips, out=np.full_like(round_trips, np.inf), where=round_trips > 0.0)
-                )
+                unlimited = np.full_like(round_trips, np.inf)
+                window_rates = np.divide(window, round_trips, out=unlimited, where=round_trips > 0.0)
+                pair = np.minimum(pair, window_rates)
             added += np.where((pair == rate) & (first_has_gateway == network.has_gateway), pair, 0.0)
             first_has_gateway = np.where(rate > 0.0, first_has_gateway, network.has_gateway)
             rate = np.where(rate > 0.0, rate, pair)

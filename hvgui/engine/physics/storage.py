@@ -151,8 +151,10 @@ def serve(
     with np.errstate(divide="ignore", invalid="ignore"):
         by_bytes = (on_san * san_part + taken_on_sans) / layout.san_bytes_per_second
         by_operations = operations * san_part / layout.san_iops
+    by_either = np.maximum(by_bytes, by_operations)
     # A SAN that is down has NaN, which `fmax` turns into 0.
-    utilisation = np.minimum(np.fmax(np.maximum(by_bytes, by_operations), 0.0), 1.0)
+    demanded_share = np.fmax(by_either, 0.0)
+    utilisation = np.minimum(demanded_share, 1.0)
     return Served(np.where(want.way == NO_WAY, 0.0, part), utilisation)
 
 

@@ -210,7 +210,9 @@ def _label_rect(text: str, path: QPainterPath, layout: CardsLayout, inks: CardSt
     near = [rect for rect in taken if rect.left() < bounds.right() + width and rect.right() > bounds.left() - width]
     lefts = {wanted.x(), *(rect.center().x() - width / 2 for rect in near)}
     tops = {wanted.y(), *(y for rect in near for y in (rect.bottom() + 3, rect.top() - height - 3) if y > 0)}
-    xs = np.round(np.maximum(0.0, np.minimum(sorted(lefts), right)))
+    before_edge = np.minimum(sorted(lefts), right)
+    within_edges = np.maximum(0.0, before_edge)
+    xs = np.round(within_edges)
     ys = np.round(np.minimum(sorted(tops), bottom))
     across = _overlaps(xs, width, [(rect.left(), rect.right()) for rect in near])
     down = _overlaps(ys, height, [(rect.top(), rect.bottom()) for rect in near])

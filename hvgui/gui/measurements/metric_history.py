@@ -287,7 +287,8 @@ class OwnerHistory:
 
     def of_vm(self, vm: VmId, times: Series) -> Series:
         """Return the ID of a VM's owner at each of the ascending times. NaN: it didn't exist."""
-        owners = np.full(len(times), float(self._owners[vm] if vm < len(self._owners) else _NO_OWNER))
+        present_owner = float(self._owners[vm] if vm < len(self._owners) else _NO_OWNER)
+        owners = np.full(len(times), present_owner)
         for move in reversed(self._moves):
             if not len(times) or move.seconds <= times[0]:
                 break

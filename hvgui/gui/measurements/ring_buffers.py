@@ -158,7 +158,9 @@ class BlockRing:
 def gap_moments(times: Series) -> Series:
     """Return a moment within each gap of a measured line: a long step that is much longer than those beside it."""
     steps = np.diff(times)
-    beside = np.maximum(np.concatenate(([0.0], steps[:-1])), np.concatenate((steps[1:], [0.0])))[: len(steps)]
+    earlier_steps = np.concatenate(([0.0], steps[:-1]))
+    later_steps = np.concatenate((steps[1:], [0.0]))
+    beside = np.maximum(earlier_steps, later_steps)[: len(steps)]
     return np.asarray((times[:-1] + steps / 2)[(steps > GAP_SECONDS) & (steps > 3 * beside)])
 
 

@@ -179,7 +179,8 @@ def _block(samples: Sequence[MetricsSample], names: tuple[str, ...], max_objects
     """Return some columns as (samples, quantities, objects)."""
     tables = [_table(samples, name) for name in names]
     objects = min(max_objects, *(table.shape[1] for table in tables))
-    return np.array([table[:, :objects] for table in tables], dtype="<f4").swapaxes(0, 1)
+    cut_tables = [table[:, :objects] for table in tables]
+    return np.array(cut_tables, dtype="<f4").swapaxes(0, 1)
 
 
 def _table(samples: Sequence[MetricsSample], name: str) -> NDArray[np.float64]:
@@ -346,7 +347,8 @@ def _vm_rows(samples: Sequence[MetricsSample]) -> list[Steps]:
     for index, (name, _) in enumerate(QUANTITIES):
         table = _table(samples, name)
         rows[:, index, : table.shape[1]] = table + 1 if index == OWNER else table
-    steps = np.minimum(np.maximum(rows / _STEPS, 0.0), 2.0**31 - 1.0)
+    unlimited_steps = np.maximum(rows / _STEPS, 0.0)
+    steps = np.minimum(unlimited_steps, 2.0**31 - 1.0)
     return list(np.rint(steps).astype(np.int32))
 
 
@@ -500,7 +502,9 @@ def values_of_vm(columns: bytes, rows: int, vm: VmId) -> tuple[NDArray[np.int64]
         known = min(chunk.quantities, len(QUANTITIES))
         sizes = np.array([step for _, step in QUANTITIES[:known]])
         figures[:known] = steps[:known] * sizes[:, None]
-        figures[OWNER] = np.where(figures[OWNER] > 0, figures[OWNER] - 1, np.nan)
+        has_owner = figures[OWNER] > 0
+        owner_ids = figures[OWNER] - 1
+        figures[OWNER] = np.where(has_owner, owner_ids, np.nan)
     return chunk.moments, figures
 
 

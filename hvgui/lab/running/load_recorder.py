@@ -181,7 +181,9 @@ def _with_average(point: _Point, mean_shares: Column) -> _Point:
     node_count = min(point.shares.shape[1], len(mean_shares))
     shares = np.full((len(RESOURCE_ROW), node_count), np.nan)
     shares[_MEMORY] = point.shares[_MEMORY, :node_count]
-    shares[_PROCESSORS] = np.where(np.isnan(shares[_MEMORY]), np.nan, mean_shares[:node_count])
+    is_unknown = np.isnan(shares[_MEMORY])
+    processor_shares = np.where(is_unknown, np.nan, mean_shares[:node_count])
+    shares[_PROCESSORS] = processor_shares
     return point._replace(shares=shares)
 
 

@@ -265,7 +265,8 @@ def _jumps(days: Values, used: Values) -> tuple[list[Values], dict[float, float]
     off = changes - usual
     deviation = deviation_of(off)
     least = np.maximum(2 * np.abs(usual), max(JUMP_DEVIATIONS * deviation, LEAST_JUMP_SHARE * abs(used[-1])))
-    directions = np.sign(off) * (np.abs(off) > np.maximum(_EDGE_DEVIATIONS * deviation, 0.1 * least))
+    edge = np.maximum(_EDGE_DEVIATIONS * deviation, 0.1 * least)
+    directions = np.sign(off) * (np.abs(off) > edge)
     jumps = []
     for direction, group in groupby(range(len(off)), key=directions.item):
         rows = list(group)

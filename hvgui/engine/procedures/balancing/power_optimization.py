@@ -419,11 +419,14 @@ def _peak_factors(world: World, watch: LoadWatch, serving: list[NodeId]) -> Colu
         return None
     shares = columns.samples[:, :, serving]
     totals = shares.sum(axis=2)
-    peak_factors: Column = np.maximum(1.0, totals.max(axis=0) / np.maximum(totals.mean(axis=0), 1e-9))
+    mean_totals = np.maximum(totals.mean(axis=0), 1e-9)
+    peak_factors: Column = np.maximum(1.0, totals.max(axis=0) / mean_totals)
     safe_limits = near(watch) - watch.hysteresis
     seconds_off = watch.power.rest_seconds + AHEAD_SECONDS
     ahead = ahead_of(shares, watch.sample_seconds, seconds_off, _STANDARD_ERRORS_TO_TURN_OFF)
-    if (np.maximum(shares.mean(axis=0) * peak_factors[:, np.newaxis], ahead) > safe_limits[:, np.newaxis]).any():
+    peaks = shares.mean(axis=0) * peak_factors[:, np.newaxis]
+    highest = np.maximum(peaks, ahead)
+    if (highest > safe_limits[:, np.newaxis]).any():
         return None
     return peak_factors
 

@@ -369,4 +369,6 @@ def _rates_of_passes(times_seconds: Series, tasks: Iterable[Task]) -> Series:
         for done in task.result.memory_passes:
             span = in_seconds(done.started_ns), in_seconds(max(done.ended_ns, done.started_ns + 1))
             sent_bytes += np.interp(edges, span, (0.0, done.sent_bytes))
-    return np.asarray(np.diff(sent_bytes) / np.maximum(np.diff(edges), 1e-3), dtype=np.float64)
+    durations = np.diff(edges)
+    rates = np.diff(sent_bytes) / np.maximum(durations, 1e-3)
+    return np.asarray(rates, dtype=np.float64)

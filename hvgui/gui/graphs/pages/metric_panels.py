@@ -127,7 +127,8 @@ class NodePanel(MetricsPanel):
         overhead_text = Quantity.OVERHEAD.text_of(overhead[-1]) if len(overhead) else None
         self.cpu.draw(Drawing(((times, cpu), (overhead_times, overhead)), start, end, figures={1: overhead_text}))
         # A node that is down uses no memory, and has none available either.
-        free = np.where(memory <= 0.0, 0.0, np.maximum(0.0, record.memory_bytes - memory))
+        unused = np.maximum(0.0, record.memory_bytes - memory)
+        free = np.where(memory <= 0.0, 0.0, unused)
         reserve = np.array([start, end]), np.full(2, float(record.root_reserve_bytes))
         is_known = len(memory) and not np.isnan(memory[-1]) and record.unanswered_since_ns is None
         used = None

@@ -134,7 +134,8 @@ def without_noise(forecast: Traffic, written_seconds: float | None) -> Traffic:
         edges[-1] = seconds[-1]  # The forecast has ended before the job.
     elif len(writing) and written_seconds is not None:
         after = writing[-1] + 1
-        edges[after] = np.clip(written_seconds, edges[after], edges[after + 1] - 2 * _EDGE_SECONDS)
+        latest_seconds = edges[after + 1] - 2 * _EDGE_SECONDS
+        edges[after] = np.clip(written_seconds, edges[after], latest_seconds)
     times = np.array([moment for start, end in pairwise(edges) for moment in (start + _EDGE_SECONDS, end)])
     return Traffic(times, np.repeat(heights, 2, axis=1))
 
@@ -142,7 +143,9 @@ def without_noise(forecast: Traffic, written_seconds: float | None) -> Traffic:
 def _find_steps(job_rates: Column) -> list[int]:
     """Return the first sample of each step, given a row of rates for each layer of jobs."""
     samples = job_rates.T
-    is_jump = np.abs(np.diff(samples, axis=0)) > _STEP_SHARE * np.maximum(samples[1:], samples[:-1])
+    changes = np.diff(samples, axis=0)
+    higher = np.maximum(samples[1:], samples[:-1])
+    is_jump = np.abs(changes) > _STEP_SHARE * higher
     return [0, *(np.flatnonzero(is_jump.any(axis=1)) + 1).tolist()]
 
 

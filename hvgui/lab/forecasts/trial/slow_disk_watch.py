@@ -177,7 +177,8 @@ class SlowDiskWatch:
 
 
 def _is_slow(seconds: Column | float, usual_seconds: Column | float) -> NDArray[np.bool_]:
-    return np.asarray(seconds >= np.maximum(ADVISED_LATENCY_SECONDS, SLOWER_FACTOR * usual_seconds))
+    slow_seconds = np.maximum(ADVISED_LATENCY_SECONDS, SLOWER_FACTOR * usual_seconds)
+    return np.asarray(seconds >= slow_seconds)
 
 
 def _weight_of(waits: GuestWaits) -> tuple[int, float]:

@@ -222,8 +222,10 @@ def _share_out(guests: Sequence[_Guest], room_bytes: int) -> Course:
         is_sharing = weights <= weight
         satisfied_bytes = (above_minimum * ~is_sharing).sum(axis=0)
         weighted_bytes = (above_minimum * weights * is_sharing).sum(axis=0)
-        level = np.maximum(level, (rest_bytes - satisfied_bytes) / np.maximum(weighted_bytes, 1.0))
-    granted: Course = least + above_minimum * np.minimum(1.0, level * weights)
+        shared_level = (rest_bytes - satisfied_bytes) / np.maximum(weighted_bytes, 1.0)
+        level = np.maximum(level, shared_level)
+    granted_share = np.minimum(1.0, level * weights)
+    granted: Course = least + above_minimum * granted_share
     return granted
 
 

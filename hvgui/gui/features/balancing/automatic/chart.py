@@ -182,8 +182,10 @@ class BalancingChart(PaintedGraph):
         painter.setPen(line_pen(faded(self.inks.muted, 0.4)))
         painter.setBrush(faded(self.inks.muted, 0.18))
         for run in _runs(np.isfinite(others).sum(axis=1) > 0):
-            upper = self._points(plot, seconds[run], np.nanmax(others[run], axis=1))
-            lower = self._points(plot, seconds[run], np.nanmin(others[run], axis=1))
+            highest = np.nanmax(others[run], axis=1)
+            upper = self._points(plot, seconds[run], highest)
+            lowest = np.nanmin(others[run], axis=1)
+            lower = self._points(plot, seconds[run], lowest)
             painter.drawPolygon([*upper, *reversed(lower)])
 
     def _paint_line(self, painter: QPainter, plot: QRectF, line: tuple[Column, Column], pen: QPen) -> None:

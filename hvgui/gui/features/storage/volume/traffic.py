@@ -90,7 +90,8 @@ class TrafficMeter:
         rates = np.zeros(count)
         np.add.at(rates, disks.entry_vm[is_here], disks.entry_bytes_per_second[is_here])
         on_all_luns = np.bincount(disks.entry_vm, weights=disks.entry_bytes_per_second, minlength=count)
-        shares = rates / np.maximum(on_all_luns + disks.local_bytes_per_second, 1e-9)
+        on_all_storage = on_all_luns + disks.local_bytes_per_second
+        shares = rates / np.maximum(on_all_storage, 1e-9)
         return sample.vm_iops * shares, rates
 
     def _measured(

@@ -83,6 +83,7 @@ def _continue_lines(lines: ForecastLines, final_bytes: float, wait_end_seconds: 
 
     def continued(line: Line, share_of_gain: float) -> Line:
         _, sizes = line
-        return times, np.append(sizes, np.maximum(sizes[-1] + share_of_gain * gain_bytes, 0.0))
+        later_sizes = np.maximum(sizes[-1] + share_of_gain * gain_bytes, 0.0)
+        return times, np.append(sizes, later_sizes)
 
     return ForecastLines((times, assigned), continued(lines.demand, 0.0), continued(lines.balloon, -1.0))
