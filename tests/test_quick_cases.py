@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.center_tests import CENTER, is_extended
+from tests.harness.center_tests import CENTER, LEFT_TO_CI, is_extended
 from tests.harness.quick_cases import WHOLE_IN_CI
 
 TOP = Path(__file__).resolve().parents[1]
@@ -115,6 +115,7 @@ def test_quick_tests_outside_the_center_are_extended_and_never_wait_for_a_releas
 def test_command_runs_tests_of_every_package() -> None:
     files = [path.relative_to(TOP).as_posix() for path in (TOP / "tests").rglob("test_*.py")]
     assert [start for start in CENTER if not any(file.startswith(start) for file in files)] == [], "moved or deleted"
+    assert {test.partition("::")[0] for test in LEFT_TO_CI} <= set(files), "moved or deleted"
     folders = {"/".join(file.split("/")[1:-1][:2]) for file in files}
     packages = {folder for folder in folders if folder and (TOP / "hvgui" / folder).is_dir()}
     center = [file for file in files if not is_extended(file)]
