@@ -101,6 +101,16 @@ def test_overwritten_pages_lose_only_their_table(path: Path, tmp_path: Path) -> 
     assert saved >= len(whole) // 4096 // 2
 
 
+@pytest.mark.parametrize("missing_bytes", [1, 4096, 5000])
+def test_file_that_was_cut_short_keeps_its_commands(path: Path, tmp_path: Path, missing_bytes: int) -> None:
+    cut = path.read_bytes()[:-missing_bytes]
+    path.write_bytes(cut)
+    report = Session.salvage(path, tmp_path / "new.hvlab")
+    assert report.commands_read == 3
+    Session.open(report.to).close()
+    assert path.read_bytes() == cut
+
+
 def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     path = tmp_path / "lab.hvlab"
     path.write_bytes(b"\x00" * 8192)

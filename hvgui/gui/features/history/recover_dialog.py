@@ -138,7 +138,7 @@ class RecoverDialog(FormDialog):
         self._card = FileCard(picture)
         self._card.show_file(self._new_lab, is_saved=False)
         picture.setLayout(vbox(self._bar, self._card, (self._lost, 1), spring(0), margins=0, spacing=10))
-        self.open_button = self.buttons.add(tr("Open recovered lab"), "open recovered", self.open_it)
+        self.open_button = self.buttons.add(tr("Open new lab"), "open recovered", self.open_it)
         self.copy_button = self.buttons.add(tr("Copy report"), "copy report", self.copy, left=True)
         self.open_button.hide()
         self.copy_button.hide()
@@ -171,10 +171,12 @@ def _summary(salvage: Salvage) -> str:
     )
     if not salvage.sentences:
         return f"{recovered} {tr('Everything could be read.')}"
-    lost = tr(
-        "At least {commands}, {events} and {checkpoints} were lost.",
-        commands=counted(salvage.commands_lost, "{count} command", "{count} commands"),
-        events=counted(salvage.events_lost, "{count} event", "{count} events"),
-        checkpoints=counted(salvage.checkpoints_lost, "{count} saved moment", "{count} saved moments"),
-    )
-    return f"{recovered} {lost}"
+    losses = {
+        counted(salvage.commands_lost, "{count} command", "{count} commands"): salvage.commands_lost,
+        counted(salvage.events_lost, "{count} event", "{count} events"): salvage.events_lost,
+        counted(salvage.checkpoints_lost, "{count} saved moment", "{count} saved moments"): salvage.checkpoints_lost,
+    }
+    lost = ", ".join(text for text, count in losses.items() if count)
+    if not lost:
+        return f"{recovered} {tr('The list says what was lost.')}"
+    return f"{recovered} {tr('Lost: at least {lost}.', lost=lost)}"
