@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import gzip
 import platform
+import re
 import shutil
 import subprocess
 import textwrap
@@ -17,7 +18,6 @@ from installers import freezing, licences, linux_tree, project
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 DEPENDS = (
-    "libc6 (>= 2.34)",
     "libstdc++6",
     "libgcc-s1",
     "libgl1",
@@ -50,7 +50,7 @@ DEPENDS = (
     "ca-certificates",
     "fonts-dejavu-core | fonts-noto-core | fonts-liberation",
 )
-"""The system's libraries that Qt and Python need, on Debian 12 and later and Ubuntu 22.04 and later."""
+"""The system's libraries that Qt and Python need besides libc6, on Debian 12 and later and Ubuntu 22.04 and later."""
 
 _OVERRIDES = """\
 # The program bundles Python and the upstream wheels of Qt and numpy in a private folder. Debian's rules for the
@@ -90,12 +90,27 @@ def architecture() -> str:
     return ARCHITECTURES.get(platform.machine(), platform.machine())
 
 
-def control(installed_kib: int) -> str:
+def needed_glibc(tree: Path) -> str:
+    """Return the oldest version of the C library that runs all binaries in a folder. Raises SetupError.
+
+    It depends on the system that the bundled Python was built for.
+    """
+    files = [str(path) for path in tree.rglob("*") if path.is_file()]
+    # objdump complains about each file that isn't a binary, and goes on.
+    command = ["objdump", "--private-headers", *files]
+    headers = subprocess.run(command, check=False, capture_output=True, text=True, errors="replace").stdout
+    minor_versions = [int(minor) for minor in re.findall(r"\bGLIBC_2\.(\d+)", headers)]
+    if not minor_versions:
+        raise SetupError(f"objdump found no binary that uses glibc in {tree}.")
+    return f"2.{max(minor_versions)}"
+
+
+def control(installed_kib: int, glibc: str) -> str:
     """The control file. A description's lines begin with a space."""
     return (
         f"Package: hvgui\nVersion: {project.version()}\nArchitecture: {architecture()}\n"
         f"Maintainer: {project.MAINTAINER}\nInstalled-Size: {installed_kib}\n"
-        f"Depends: {', '.join(DEPENDS)}\n"
+        f"Depends: libc6 (>= {glibc}), {', '.join(DEPENDS)}\n"
         "Recommends: shared-mime-info, desktop-file-utils, hicolor-icon-theme\n"
         f"Section: admin\nPriority: optional\nHomepage: {project.HOMEPAGE}\n"
         f"Description: {project.SUMMARY[:1].lower()}{project.SUMMARY[1:]}\n{_wrapped(project.DESCRIPTION)}"
@@ -125,7 +140,8 @@ def _write_docs(share: Path) -> None:
 def _write_control(tree: Path) -> None:
     size = sum(path.stat().st_size for path in tree.rglob("*") if path.is_file() and not path.is_symlink())
     (tree / "DEBIAN").mkdir()
-    (tree / "DEBIAN" / "control").write_text(control(-(-size // 1024)), encoding="utf-8")
+    text = control(-(-size // 1024), needed_glibc(tree))
+    (tree / "DEBIAN" / "control").write_text(text, encoding="utf-8")
 
 
 def _set_permissions(tree: Path) -> None:
