@@ -50,9 +50,9 @@ JSON keys:
     hvgui readings), since, caveat
   findings[]: severity (left out, doubtful or assumed), where, sentence
   plan (for a table): fits, survives_one, n_minus_1, proposed_nodes, nodes_assumed, without_room, losses (each node
-    whose failure leaves VMs without_room), storage_bytes, needed_storage_bytes, used_storage_bytes, storage_assumed,
-    used_storage_estimated, enough_storage, left_out_off, unknown_memory, host_reserve_bytes, host_reserve_assumed,
-    processor_load, questions (about the table, for --answer), open_questions
+    whose failure leaves VMs without_room), storage_bytes, needed_storage_bytes (of the disks), memory_file_bytes,
+    used_storage_bytes, storage_assumed, used_storage_estimated, enough_storage, left_out_off, unknown_memory,
+    host_reserve_bytes, host_reserve_assumed, processor_load, questions (about the table, for --answer), open_questions
   plan.columns[]: sheet, heading, used_as
   plan.sheets[]: name, is_read, vms
   plan.totals: vms, running, vcpus, memory_bytes, disk_bytes

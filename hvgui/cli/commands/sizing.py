@@ -445,15 +445,12 @@ def _verdict_lines(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
         elif sizing.lacks_processors:
             limit = f"{sizing.most_vcpus:,.0f}"
             yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {limit}."
-    needed = format_bytes(sizing.needed_storage_bytes)
-    available = format_bytes(sizing.storage_bytes)
     if sizing.pool is not None:
         yield f"Storage Spaces Direct: {sizing.pool.description}"
     if sizing.storage_doubt:
         yield f"Enough storage: unknown. It wasn't checked, because {sizing.storage_doubt}."
     else:
-        sizes = f"The storage has {available}, and the disks may grow to {needed}."
-        yield f"Enough storage: {sizing.enough_storage}. {sizes}"
+        yield f"Enough storage: {sizing.enough_storage}. {sizing.storage_sentence}"
     yield from _n_minus_1_lines(sizing, are_nodes_assumed=are_nodes_assumed)
 
 
@@ -502,6 +499,7 @@ def sizing_json(plan: TablePlan) -> dict[str, object]:
         ],
         "storage_bytes": sizing.storage_bytes,
         "needed_storage_bytes": sizing.needed_storage_bytes,
+        "memory_file_bytes": sizing.needed_memory_bytes,
         "used_storage_bytes": sizing.used_storage_bytes,
         "nodes_assumed": plan.are_nodes_assumed,
         "storage_assumed": sizing.is_storage_assumed,

@@ -11,7 +11,7 @@ the hosts' pools are used up.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from random import Random
 
 import msgspec
@@ -27,7 +27,7 @@ from hvgui.cluster.records.storage_pool import Drive, PoolVolume, Resiliency, St
 from hvgui.cluster.records.vm_settings import (
     NetworkAdapter,
 )
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, memory_files
 from hvgui.cluster.releases.processors import seen_with_compatibility
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.rules.network.switches import first_of_pool, mac_text
@@ -129,6 +129,12 @@ class ClusterBuilder:
                     files[disk.volume] += disk.file_bytes
         return sizes, files
 
+    def used_bytes(self) -> Counter[int]:
+        """Return for each volume the size of the VMs' files on it: their disks and their memory files."""
+        _, files = self.disk_bytes()
+        files.update(memory_files(self.base.profile, self.vms.values()))
+        return files
+
     # Storage
 
     def add_lun(self, name: str, size_bytes: int, use: LunUse, owner: NodeId, san: SanId = _FIRST_SAN) -> LunId:
@@ -157,15 +163,14 @@ class ClusterBuilder:
         self.volumes.append(Volume(volume, name, lun, coordinator, size_bytes, used_bytes, share=share))
         return volume
 
-    def add_default_storage(self, volume_bytes: Iterable[int]) -> None:
+    def add_default_storage(self, volume_bytes: Iterable[int], used_bytes: Sequence[int]) -> None:
         """Add numbered volumes of these sizes for the VMs' disks, and a witness if the release recommends one.
 
         Coordinators are assigned round-robin.
         """
         nodes = len(self.base.nodes)
-        files = self.disk_bytes()[1]
-        for row, size in enumerate(volume_bytes):
-            self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=files[row])
+        for row, (size, used) in enumerate(zip(volume_bytes, used_bytes, strict=True)):
+            self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=used)
         if default_quorum(nodes, self.base.profile).needs_disk:
             self.add_witness()
 

@@ -78,7 +78,7 @@ def generate_cluster(
     for row, (kind, size, owner) in enumerate(zip(kinds, sizes, owners, strict=True)):
         machines.build(VmId(row), kind, size[0], size[1], owner, running=random.random() >= off_share)
     steps = (max(1, -(-placed // _VOLUME_STEP_BYTES)) for placed in machines.placed_bytes)
-    cluster.add_default_storage(count * _VOLUME_STEP_BYTES for count in steps)
+    cluster.add_default_storage((count * _VOLUME_STEP_BYTES for count in steps), machines.used_bytes)
     return cluster.record()
 
 

@@ -19,7 +19,7 @@ from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage import FileSystem, LunUse, San
 from hvgui.cluster.records.storage_pool import Drive, Media, StoragePool, lun_name_of
-from hvgui.cluster.records.vms import VirtualMachine, is_computer_name, memory_files
+from hvgui.cluster.records.vms import VirtualMachine, is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
@@ -27,7 +27,7 @@ from hvgui.cluster.rules.storage import pool_capacity
 from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT
 from hvgui.cluster.rules.storage.offloading import why_no_odx, why_no_refs
 from hvgui.cluster.rules.vms.workloads import WORKLOADS, Workload, by_the_clock
-from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, node_address
 from hvgui.exchange.building.generated import VmGenerator, load_factor
@@ -143,7 +143,7 @@ def _on_dedicated_lun(cluster: ClusterBuilder, vm: VirtualMachine, san: SanId) -
 
 def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
     """Add the planned volumes, which are all of one size."""
-    used = _used_bytes(cluster, plan)
+    used = cluster.used_bytes()
     size = _volume_bytes(plan, layout)
     for row in range(plan.volumes):
         san = SanId(row % plan.storage_systems)
@@ -152,13 +152,6 @@ def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> N
         name = f"Volume{row + 1}"
         lun_name = lun_name_of(name) if plan.is_direct else f"LUN{row + 1}"
         cluster.add_volume(name, lun_name, size, node, san=san, used_bytes=used_bytes)
-
-
-def _used_bytes(cluster: ClusterBuilder, plan: LabPlan) -> list[int]:
-    """Return for each volume the size of its disks' and memory files."""
-    disk_files = cluster.disk_bytes()[1]
-    files = memory_files(cluster.base.profile, cluster.vms.values())
-    return [disk_files[row] + files[VolumeId(row)] for row in range(plan.volumes)]
 
 
 def _volume_bytes(plan: LabPlan, layout: LabLayout) -> int:
@@ -674,7 +667,8 @@ def can_disks_outgrow_volumes(plan: LabPlan) -> bool:
 @lru_cache(maxsize=8)
 def _fullest_volume_bytes(plan: LabPlan) -> int:
     """How full a disk begins is drawn with its VM, so the VMs are built."""
-    return max(_used_bytes(_cluster_without_volumes(plan, layout_of(plan)), plan))
+    used_bytes = _cluster_without_volumes(plan, layout_of(plan)).used_bytes()
+    return max(used_bytes[row] for row in range(plan.volumes))
 
 
 def subnet_of(number: int) -> ipaddress.IPv4Network:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import heapq
 import re
 import uuid
+from collections import Counter
 
 import msgspec
 
@@ -15,7 +16,7 @@ from hvgui.cluster.records.sources import SAN_OF_TABLE, Input
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.storage_pool import lun_name_of
 from hvgui.cluster.records.vm_settings import CurveKind, Guest, GuestMemory, Load, LoadCurve, MemorySettings
-from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
+from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState, memory_file_volume
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.knowledge.sources import with_origin
 from hvgui.cluster.rules.vms.guests import system_of
@@ -253,15 +254,26 @@ class _PlannedCluster:
             self._findings.doubt(
                 "storage", "The disks can grow to more than the capacity of the storage. Volumes may fill up."
             )
-        sizes, files = self._cluster.disk_bytes()
-        contents = sizes if self._sizing.fits_storage else files
+        files = self._cluster.used_bytes()
+        contents = self._largest_contents() if self._sizing.fits_storage else files
         rows = range(len(self._emptiest))
+        used_bytes = [files[row] for row in rows]
         if self._sizing.pool is None:
-            self._cluster.add_default_storage(max(volume_bytes, contents[row], 64 * GIB) for row in rows)
+            sizes = (max(volume_bytes, contents[row], 64 * GIB) for row in rows)
+            self._cluster.add_default_storage(sizes, used_bytes)
             speed = format_rate(self._cluster.base.sans[0].bytes_per_second)
             self._findings.note("storage", f"A SAN with {speed} was assumed. The times of storage jobs are ranges.")
         else:
-            self._add_pool(self._sizing.pool, [contents[row] for row in rows], [files[row] for row in rows])
+            self._add_pool(self._sizing.pool, [contents[row] for row in rows], used_bytes)
+
+    def _largest_contents(self) -> Counter[int]:
+        """Return what each volume holds when all disks are full and all VMs run."""
+        sizes, _ = self._cluster.disk_bytes()
+        for vm in self._cluster.vms.values():
+            volume = memory_file_volume(vm)
+            if volume is not None and not vm.is_template:
+                sizes[volume] += vm.memory.settings.startup_bytes
+        return sizes
 
     def _add_pool(self, pool: PlannedPool, contents: list[int], files: list[int]) -> None:
         """Give each volume its contents and an equal share of the rest, so that together they keep the reserve."""

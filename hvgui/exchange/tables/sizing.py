@@ -38,7 +38,7 @@ from hvgui.exchange.tables.sizing_plan import (
     pool_problems,
     with_fewest_nodes,
 )
-from hvgui.exchange.tables.sizing_result import NodeLoss, ProcessorLoad, Proposal, Sizing
+from hvgui.exchange.tables.sizing_result import NodeLoss, ProcessorLoad, Proposal, Sizing, storage_demand_bytes
 from hvgui.exchange.tables.table import ListedDatastore, ListedInventory, ListedVm, MeasuredLoad
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
@@ -113,12 +113,12 @@ def propose_node_count(listed: ListedInventory, plan: SizingPlan) -> Proposal:
 
 
 def _with_pool(node: PlannedNode, fewest: int, vms: tuple[ListedVm, ...], plan: SizingPlan, new: NewPool) -> Proposal:
-    """Return the fewest nodes whose pool holds the disks.
+    """Return the fewest nodes whose pool holds the files of the VMs.
 
     Every count from `fewest` on is tried, because capacity doesn't always grow with it: a third node adds no usable
     capacity if it also adds a third copy.
     """
-    needed = sum(vm.disk_bytes for vm in vms)
+    needed = storage_demand_bytes(vms)
     lacks_storage = False
     for count in range(max(2, fewest), MAX_POOL_NODES + 1):
         if any(pool_problems(plan, new, count)):
@@ -200,14 +200,13 @@ def _sized_on(
     capacity = _capacities(nodes, plan)
     room = capacity.copy()
     owners = _placed(range(len(vms)), needs, room, capacity)
-    needed = sum(vm.disk_bytes for vm in vms)
     return Sizing(
         nodes,
         vms,
         tuple(owners[place] for place in range(len(vms))),
         tuple(_losses(owners, needs, room, capacity)),
-        needed if storage_bytes is None else storage_bytes,
-        needed,
+        storage_demand_bytes(vms) if storage_bytes is None else storage_bytes,
+        sum(vm.disk_bytes for vm in vms),
         sum(disk.used_bytes for vm in vms for disk in vm.disks),
         float(capacity[:, 1].sum()) / plan.growth,
         is_storage_assumed=storage_bytes is None,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from typing import Literal
 
 import msgspec
@@ -47,6 +48,11 @@ class ProcessorLoad(msgspec.Struct, frozen=True):
             f"After the failure of a node, the measured load of {self.vms:,} {noun} takes "
             f"{self.average:.0%} of the processors on average{peaks}."
         )
+
+
+def storage_demand_bytes(vms: Iterable[ListedVm]) -> int:
+    """Return what the disks take when all are full, and the memory files when all VMs run."""
+    return sum(vm.disk_bytes + (0 if vm.is_template else vm.memory_bytes) for vm in vms)
 
 
 class Sizing(msgspec.Struct, frozen=True):
@@ -136,8 +142,16 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def fits_storage(self) -> bool:
-        """Whether the storage holds the disks when all are full."""
-        return self.needed_storage_bytes <= self.storage_bytes
+        """Whether the storage holds all that the VMs may need."""
+        return storage_demand_bytes(self.vms) <= self.storage_bytes
+
+    @property
+    def storage_sentence(self) -> str:
+        """Return the figures that `fits_storage` compares."""
+        available = format_bytes(self.storage_bytes)
+        disks = format_bytes(self.needed_storage_bytes)
+        memory_files = format_bytes(self.needed_memory_bytes)
+        return f"The storage has {available}, and the disks may grow to {disks}. Memory files take {memory_files}."
 
     @property
     def without_disks(self) -> int:
@@ -231,9 +245,7 @@ class Sizing(msgspec.Struct, frozen=True):
         Its N-1 capacity gets no better than the sizing's, which also counts VMs that are off and the overcommitment.
         """
         if not self.fits_storage:
-            needed = format_bytes(self.needed_storage_bytes)
-            available = format_bytes(self.storage_bytes)
-            text = f"The storage has {available}, and the disks may grow to {needed}."
+            text = self.storage_sentence
             small = Statement(
                 Aspect.SPACE, Rating.WARNING, "The storage is too small", text, forecast="", subject=WHOLE_CLUSTER
             )

@@ -56,6 +56,21 @@ def test_growth_and_overcommitment_count() -> None:
     )
 
 
+@pytest.mark.parametrize(("storage_gib", "verdict"), [(347, "no"), (348, "yes")])
+def test_storage_also_has_to_hold_the_memory_files(storage_gib: int, verdict: str) -> None:
+    plan = SizingPlan(new_nodes=NODES, storage_bytes=storage_gib * GIB)
+    assert calculate_sizing(machines(3), plan).enough_storage == verdict  # 3 x (100 + 16) GB
+
+
+@pytest.mark.parametrize("pool", [None, NewPool()], ids=["SAN", "pool"])
+@pytest.mark.parametrize(("is_on", "gib"), [(True, 40 + 16), (False, 40)])
+def test_volumes_of_the_lab_hold_the_memory_files_of_running_vms(pool: NewPool | None, is_on: bool, gib: int) -> None:
+    plan = SizingPlan(new_nodes=NODES, pool=pool, with_off=True)
+    record = build_sized_lab(machines(6, is_on=is_on), plan).record
+    assert sum(volume.used_bytes for volume in record.volumes) == 6 * gib * GIB
+    assert sum(volume.size_bytes for volume in record.volumes) >= 6 * (100 + 16) * GIB
+
+
 def test_insufficient_storage_is_reported() -> None:
     sizing = calculate_sizing(machines(3), SizingPlan(new_nodes=NODES, storage_bytes=200 * GIB))
     assert (sizing.fits, sizing.enough_storage, sizing.n_minus_1) == (False, "no", "yes")

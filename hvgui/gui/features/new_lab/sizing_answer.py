@@ -187,7 +187,10 @@ def _storage_figures(sizing: Sizing) -> str:
     if sizing.is_use_estimated:
         used = tr("an estimated {size}", size=used)
     needed = format_bytes(sizing.needed_storage_bytes)
+    memory_files = tr("plus {size} of memory files", size=format_bytes(sizing.needed_memory_bytes))
     if sizing.is_storage_assumed:
-        return tr("Storage: disks of up to {needed}, {used} used", needed=needed, used=used)
-    total = format_bytes(sizing.storage_bytes)
-    return tr("Storage: disks of up to {needed} on {all}, {used} used", needed=needed, all=total, used=used)
+        disks = tr("Storage: disks of up to {needed}, {used} used", needed=needed, used=used)
+    else:
+        total = format_bytes(sizing.storage_bytes)
+        disks = tr("Storage: disks of up to {needed} on {all}, {used} used", needed=needed, all=total, used=used)
+    return f"{disks}, {memory_files}"
