@@ -120,9 +120,10 @@ class RecoverDialog(FormDialog):
         self._lost.addItems(salvage.sentences)
         self._lost.setVisible(bool(salvage.sentences))
         self.buttons.main.hide()
+        # First, because the row measures a button when it appears, and the text of the default one is bold.
+        self.open_button.setDefault(True)
         self.open_button.show()
         self.copy_button.show()
-        self.open_button.setDefault(True)
         self.open_button.setFocus()
 
     def _lay_out(self, picture: QWidget, why: str) -> None:
@@ -138,7 +139,7 @@ class RecoverDialog(FormDialog):
         self._card = FileCard(picture)
         self._card.show_file(self._new_lab, is_saved=False)
         picture.setLayout(vbox(self._bar, self._card, (self._lost, 1), spring(0), margins=0, spacing=10))
-        self.open_button = self.buttons.add(tr("Open new lab"), "open recovered", self.open_it)
+        self.open_button = self.buttons.add(tr("Open recovered lab"), "open recovered", self.open_it)
         self.copy_button = self.buttons.add(tr("Copy report"), "copy report", self.copy, left=True)
         self.open_button.hide()
         self.copy_button.hide()
@@ -179,4 +180,4 @@ def _summary(salvage: Salvage) -> str:
     lost = ", ".join(text for text, count in losses.items() if count)
     if not lost:
         return f"{recovered} {tr('The list says what was lost.')}"
-    return f"{recovered} {tr('Lost: at least {lost}.', lost=lost)}"
+    return f"{recovered} {tr('The losses include at least {lost}.', lost=lost)}"
