@@ -251,9 +251,8 @@ class _PlannedCluster:
         """Split the capacity into equal volumes, none smaller than its contents."""
         volume_bytes = self._sizing.storage_bytes // len(self._emptiest)
         if not self._sizing.fits_storage:
-            self._findings.doubt(
-                "storage", "The disks can grow to more than the capacity of the storage. Volumes may fill up."
-            )
+            text = "The VMs' files can grow to more than the capacity of the storage. Volumes may fill up."
+            self._findings.doubt("storage", text)
         files = self._cluster.used_bytes()
         contents = self._largest_contents() if self._sizing.fits_storage else files
         rows = range(len(self._emptiest))

@@ -75,7 +75,7 @@ def test_insufficient_storage_is_reported() -> None:
     sizing = calculate_sizing(machines(3), SizingPlan(new_nodes=NODES, storage_bytes=200 * GIB))
     assert (sizing.fits, sizing.enough_storage, sizing.n_minus_1) == (False, "no", "yes")
     lab = build_sized_lab(machines(3), SizingPlan(new_nodes=NODES, storage_bytes=200 * GIB))
-    assert any("The disks can grow to more than the capacity of the storage" in str(one) for one in lab.findings)
+    assert any("files can grow to more than the capacity of the storage" in str(one) for one in lab.findings)
 
 
 def test_vms_that_are_off_and_templates_stay_apart() -> None:
