@@ -461,7 +461,7 @@ def test_damaged_lab_offers_recovery(story: Story, tmp_path: Path) -> None:
     assert "damaged.hvlab is damaged" in dialog.findChild(QLabel, "damage").text()
     press_main(dialog)
     story.until(lambda: "were recovered to" in dialog.answer.text)
-    assert "At least 1 command" in dialog.answer.text
+    assert dialog.answer.text.endswith("The losses include at least 1 command.")
     assert damaged.read_bytes() == before
     dialog.open_button.click()
     recovered = tmp_path / "damaged recovered.hvlab"
