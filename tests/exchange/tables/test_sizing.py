@@ -232,6 +232,17 @@ def test_proposal_has_the_fewest_nodes_whose_pool_holds_the_disks(
     assert set(outlook(Cluster(record), Loss.NODE).values()) == {None}
 
 
+def test_proposed_pool_also_holds_the_memory_files() -> None:
+    plan = SizingPlan(new_nodes=NODES, pool=NewPool())
+    two_nodes = replace(plan, new_nodes=replace(NODES, count=2))
+    pool_bytes = calculate_sizing(machines(1), two_nodes).storage_bytes
+    room_bytes = pool_bytes - 16 * GIB
+    just_fits = machines(1, disks=(ListedDisk(room_bytes, GIB),))
+    too_large = machines(1, disks=(ListedDisk(room_bytes + GIB, GIB),))
+    assert propose_node_count(just_fits, plan).count == 2
+    assert propose_node_count(too_large, plan).count > 2
+
+
 @pytest.mark.parametrize("pool", [NewPool(), NewPool(resiliency=Resiliency.NESTED_PARITY)])
 def test_no_nodes_are_proposed_if_no_pool_is_large_enough(pool: NewPool) -> None:
     plan = SizingPlan(new_nodes=replace(NODES, count=2), pool=pool)
