@@ -37,7 +37,7 @@ from hvgui.exchange.findings import Finding, Findings
 from hvgui.exchange.tables.questions import MISSING_MEMORY
 from hvgui.exchange.tables.sizing import calculate_sizing, empty_cluster
 from hvgui.exchange.tables.sizing_plan import PlannedPool, SizingPlan
-from hvgui.exchange.tables.sizing_result import Sizing
+from hvgui.exchange.tables.sizing_result import Sizing, storage_demand_bytes
 from hvgui.exchange.tables.table import ListedInventory, ListedVm, MeasuredLoad
 
 _PLACES_PER_CONTROLLER = 64
@@ -254,7 +254,8 @@ class _PlannedCluster:
             text = "The VMs' files can grow to more than the capacity of the storage. Volumes may fill up."
             self._findings.doubt("storage", text)
         files = self._cluster.used_bytes()
-        contents = self._largest_contents() if self._sizing.fits_storage else files
+        has_room = storage_demand_bytes(self._sizing.vms) <= self._sizing.storage_bytes
+        contents = self._largest_contents() if has_room else files
         rows = range(len(self._emptiest))
         used_bytes = [files[row] for row in rows]
         if self._sizing.pool is None:

@@ -142,8 +142,9 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def fits_storage(self) -> bool:
-        """Whether the storage holds all that the VMs may need."""
-        return storage_demand_bytes(self.vms) <= self.storage_bytes
+        """Whether the storage holds all that the VMs are known to need."""
+        assumed_bytes = sum(self.vms[place].memory_bytes for place in self.unknown)
+        return storage_demand_bytes(self.vms) - assumed_bytes <= self.storage_bytes
 
     @property
     def storage_sentence(self) -> str:
@@ -172,7 +173,19 @@ class Sizing(msgspec.Struct, frozen=True):
             return "the table contains no disk sizes"
         if self.is_storage_assumed:
             return "its capacity isn't specified"
-        return self._doubt_about_disks
+        return self._doubt_about_disks or self._doubt_about_memory_files
+
+    @property
+    def _doubt_about_memory_files(self) -> str:
+        # Whatever the VMs' sizes are, those that run can't have more memory than the nodes.
+        most_bytes = max(self.memory_bytes, self.needed_memory_bytes)
+        if self.needed_storage_bytes + most_bytes <= self.storage_bytes:
+            return ""
+        if self.unknown:
+            return "the size of some memory files isn't known"
+        if question := self.question_on("n_minus_1"):
+            return f"the question about '{question.subject}' is open"
+        return ""
 
     @property
     def _doubt_about_disks(self) -> str:

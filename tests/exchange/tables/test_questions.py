@@ -287,6 +287,13 @@ def test_storage_is_unknown_when_a_disk_has_no_size(tmp_path: Path, text: str) -
     assert sized(tmp_path, text).storage_doubt == "the table doesn't give the size of all disks of ash"
 
 
+def test_tight_storage_is_unknown_while_memory_may_be_larger(tmp_path: Path) -> None:
+    listed = read(tmp_path, f"{HEAD}\nash,2,4,50\nash,2,4,50\n")
+    assert [question.decides for question in listed.questions] == [("n_minus_1",)]
+    plan = SizingPlan(new_nodes=NewNodes(count=2, memory_bytes=72 * GIB), storage_bytes=105 * GIB)
+    assert calculate_sizing(listed, plan).enough_storage == "unknown"
+
+
 AZURE_MIGRATE = (
     "*Server name,IP addresses,*Cores,*Memory (In MB),*OS name,OS version,OS architecture,Server type,Hypervisor,"
     "CPU utilization percentage,Memory utilization percentage,Network adapters,Network In throughput,Boot type,"

@@ -23,7 +23,7 @@ from hvgui.exchange.tables.sizing_plan import NewNodes, NewPool, SizingPlan, pla
 from hvgui.exchange.tables.table import ListedDisk, ListedHost, ListedInventory, ListedVm, TableError, VmLimit
 
 NODES = NewNodes(count=3, memory_bytes=72 * GIB)
-"""Each node has 64 GB for VMs."""
+"""Each node has 69.5 GB for VMs, which holds four of 16 GB."""
 
 
 def machines(count: int, gib: int = 16, vcpus: int = 2, **more: object) -> ListedInventory:
@@ -60,6 +60,15 @@ def test_growth_and_overcommitment_count() -> None:
 def test_storage_also_has_to_hold_the_memory_files(storage_gib: int, verdict: str) -> None:
     plan = SizingPlan(new_nodes=NODES, storage_bytes=storage_gib * GIB)
     assert calculate_sizing(machines(3), plan).enough_storage == verdict  # 3 x (100 + 16) GB
+
+
+@pytest.mark.parametrize(
+    ("storage_gib", "verdict"), [(299, "no"), (300, "unknown"), (348, "unknown"), (508, "unknown"), (509, "yes")]
+)
+def test_assumed_memory_neither_passes_nor_refuses_the_storage(storage_gib: int, verdict: str) -> None:
+    plan = SizingPlan(new_nodes=NODES, storage_bytes=storage_gib * GIB)
+    sizing = calculate_sizing(machines(3, is_memory_known=False), plan)
+    assert sizing.enough_storage == verdict  # 3 x 100 GB of disks, and the nodes can run 3 x 69.5 GB.
 
 
 @pytest.mark.parametrize("pool", [None, NewPool()], ids=["SAN", "pool"])
