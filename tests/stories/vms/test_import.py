@@ -370,7 +370,7 @@ def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish
     folder = export_vm(plan_export(lab.world.cluster, VmId(0)), tmp_path)
     dialog = _open(qtbot, furnished(storage_record(_off(5))), folder)
     _says(qtbot, dialog, "VM00 will")
-    assert label_text(dialog, "source summary").endswith("1 disk of 256 MB")
+    assert label_text(dialog, "source summary").endswith("1 disk that takes 256 MB")
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
     assert dialog.steps.steps[1].title == "Copy 256 MB"

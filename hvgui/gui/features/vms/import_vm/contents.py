@@ -87,7 +87,7 @@ def vm_summary(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
         disks = counted(len(vm.disks), "{count} empty disk", "{count} empty disks")
     else:
         size = format_bytes(files_bytes(vm))
-        disks = counted(len(vm.disks), "{count} disk of {size}", "{count} disks, {size}", size=size)
+        disks = counted(len(vm.disks), "{count} disk that takes {size}", "{count} disks that take {size}", size=size)
     if cluster is not None and (image_bytes := sum(image.file_bytes for image in images_of(cluster, vm))):
         disks = tr("{disks}, on a base image of {size}", disks=disks, size=format_bytes(image_bytes))
     return f"{_hardware(vm, cluster)}, {disks}"
