@@ -11,7 +11,7 @@ the hosts' pools are used up.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from random import Random
 
 import msgspec
@@ -163,14 +163,15 @@ class ClusterBuilder:
         self.volumes.append(Volume(volume, name, lun, coordinator, size_bytes, used_bytes, share=share))
         return volume
 
-    def add_default_storage(self, volume_bytes: Iterable[int], used_bytes: Sequence[int]) -> None:
+    def add_default_storage(self, volume_bytes: Iterable[int]) -> None:
         """Add numbered volumes of these sizes for the VMs' disks, and a witness if the release recommends one.
 
         Coordinators are assigned round-robin.
         """
         nodes = len(self.base.nodes)
-        for row, (size, used) in enumerate(zip(volume_bytes, used_bytes, strict=True)):
-            self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=used)
+        files = self.used_bytes()
+        for row, size in enumerate(volume_bytes):
+            self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=files[row])
         if default_quorum(nodes, self.base.profile).needs_disk:
             self.add_witness()
 

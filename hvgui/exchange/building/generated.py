@@ -78,7 +78,7 @@ def generate_cluster(
     for row, (kind, size, owner) in enumerate(zip(kinds, sizes, owners, strict=True)):
         machines.build(VmId(row), kind, size[0], size[1], owner, running=random.random() >= off_share)
     steps = (max(1, -(-placed // _VOLUME_STEP_BYTES)) for placed in machines.placed_bytes)
-    cluster.add_default_storage((count * _VOLUME_STEP_BYTES for count in steps), machines.used_bytes)
+    cluster.add_default_storage(count * _VOLUME_STEP_BYTES for count in steps)
     return cluster.record()
 
 
@@ -166,12 +166,6 @@ class VmGenerator:
         """Return the sizes of the virtual disks on each volume."""
         sizes, _ = self._cluster.disk_bytes()
         return [sizes[volume] for volume in range(self._volumes)]
-
-    @property
-    def used_bytes(self) -> list[int]:
-        """Return the sizes of the disk files on each volume."""
-        _, files = self._cluster.disk_bytes()
-        return [files[volume] for volume in range(self._volumes)]
 
     def build(
         self,

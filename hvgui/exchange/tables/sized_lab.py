@@ -257,14 +257,13 @@ class _PlannedCluster:
         has_room = storage_demand_bytes(self._sizing.vms) <= self._sizing.storage_bytes
         contents = self._largest_contents() if has_room else files
         rows = range(len(self._emptiest))
-        used_bytes = [files[row] for row in rows]
         if self._sizing.pool is None:
             sizes = (max(volume_bytes, contents[row], 64 * GIB) for row in rows)
-            self._cluster.add_default_storage(sizes, used_bytes)
+            self._cluster.add_default_storage(sizes)
             speed = format_rate(self._cluster.base.sans[0].bytes_per_second)
             self._findings.note("storage", f"A SAN with {speed} was assumed. The times of storage jobs are ranges.")
         else:
-            self._add_pool(self._sizing.pool, [contents[row] for row in rows], used_bytes)
+            self._add_pool(self._sizing.pool, [contents[row] for row in rows], [files[row] for row in rows])
 
     def _largest_contents(self) -> Counter[int]:
         """Return what each volume holds when all disks are full and all VMs run."""
