@@ -41,7 +41,7 @@ _UNCLUSTERED_VM = "TEST05"
 """Only a VM that isn't clustered has an automatic start action."""
 
 _NODES = ("HV01", "HV02", "HV03", "HV04")
-_VOLUME_SIZES = ("6 TB", "6 TB", "6 TB", "1690 GB")
+_VOLUME_SIZES = ("6 TB", "6 TB", "6 TB", "1860 GB")
 """The last is nearly full, so that Health has a fix to practice."""
 _VMS = (
     VmTable("DC", "domain controller", "HV01", "4 GB", 2, "Volume1", anti_affinity=("domain controllers",), count=2),
