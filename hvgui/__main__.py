@@ -1,7 +1,5 @@
 """`python -m hvgui`: the same entry point as the `hvgui` command."""
 
-from __future__ import annotations
-
 import sys
 
 from hvgui.cli import main

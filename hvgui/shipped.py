@@ -1,7 +1,5 @@
 """Where the files that ship with hvgui lie: icons, sample clusters, scenarios, the PowerShell collector."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 _PACKAGE = Path(__file__).resolve().parent

@@ -3,8 +3,6 @@
 For checks that need a machine with nothing installed yet. Needs root and debootstrap.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import subprocess

@@ -9,7 +9,7 @@ packaging/freeze-requirements.txt. The exit code is 0 if everything was built, 1
 can't be built on this machine.
 """
 
-from __future__ import annotations
+from __future__ import annotations  # noqa: TID251  an old Python has to get as far as its refusal
 
 import sys
 

@@ -9,8 +9,6 @@ Access to a Debian mirror and a package index depends on the machine: use --bind
 for variables and --mirror for a mirror.
 """
 
-from __future__ import annotations
-
 import shutil
 import signal
 import subprocess

@@ -8,8 +8,6 @@ the menu entry's command, removes the package, and looks for leftovers. Access t
 check_bare.py.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import shlex

@@ -11,7 +11,7 @@ Run it as a member of Hyper-V Administrators, or as an administrator. Packages a
 exit code is 0 if all results agree, 1 if one doesn't or something was left behind, and 2 if nothing was tried.
 """
 
-from __future__ import annotations
+from __future__ import annotations  # noqa: TID251  an old Python has to get as far as its refusal
 
 import importlib.util
 import signal

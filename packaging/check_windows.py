@@ -11,8 +11,6 @@ A part that fails doesn't stop the others. The summary at the end counts the tes
 The exit code is 0 if everything passed, 1 if something failed, and 2 if Wine can't be set up here.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import shutil

@@ -5,8 +5,6 @@
 The sources are resources/desktop/*.svg. No generated icon files are committed.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

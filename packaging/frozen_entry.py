@@ -1,7 +1,5 @@
 """The entry point of the frozen program, equivalent to `python -m hvgui`."""
 
-from __future__ import annotations
-
 import ctypes
 import io
 import multiprocessing

@@ -1,7 +1,5 @@
 """A virtual screen with a window manager, for testing a program with the mouse, the keyboard and screenshots."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Follows one installation of hvgui under Wine, from its setup to its removal. The installer is C:\\hvgui-setup.exe."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import time

@@ -1,7 +1,5 @@
 """Windows Python with the pinned Windows wheels under Wine 8, in a separate folder."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import platform

@@ -4,8 +4,6 @@ pyqtgraph imports them at once, but uses them only for curves that are drawn wit
 because they are several times slower without a graphics card.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from importlib.abc import Loader, MetaPathFinder

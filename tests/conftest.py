@@ -1,7 +1,5 @@
 """Every test runs in the same surroundings, in a private home, and under the strict watch of `strictness`."""
 
-from __future__ import annotations
-
 import gc
 import os
 import sys

@@ -1,7 +1,5 @@
 """Each time, speed and share of the model says where it comes from, or that it's an estimate."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 These tests find other ways.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The search for dead codes sees each way to compare a code and to make one. `test_house.py` runs it on hvgui."""
 
-from __future__ import annotations
-
 import ast
 
 import pytest

@@ -1,7 +1,5 @@
 """Which tests run when: a bare `pytest` runs the quick ones, and `quick_cases` leaves the other cases to CI."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

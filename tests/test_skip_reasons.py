@@ -1,7 +1,5 @@
 """A run ends with one line for each reason of a skip."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The strict watch itself: each kind of leak and each unexpected word really fails a test, and neat tests pass."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,10 +1,7 @@
 """The layout of the source: matching names for requests and their handlers, and no import circles."""
 
-from __future__ import annotations
-
 import graphlib
 import re
-import tomllib
 from pathlib import Path
 
 import grimp
@@ -13,6 +10,7 @@ import pytest
 import hvgui.engine.run  # noqa: F401 - registers the handlers
 from hvgui.engine.state.agenda import HANDLERS
 from hvgui.requests.catalogue import REQUEST_TYPES
+from tests.harness.layers import layers_of
 
 
 @pytest.fixture(scope="module")
@@ -51,11 +49,7 @@ def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) ->
 def test_imports_by_name_keep_to_the_layers_of_the_window() -> None:
     """The import contracts can't see them. What another feature does is reached through a command or the window."""
     root = Path(__file__).resolve().parents[1]
-    contracts = tomllib.loads((root / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"][
-        "contracts"
-    ]
-    layers = next(contract["layers"] for contract in contracts if contract.get("containers") == ["hvgui.gui"])
-    depths = {folder: depth for depth, layer in enumerate(layers) for folder in layer.split(" | ")}
+    depths = layers_of("hvgui.gui")
     gui = root / "hvgui" / "gui"
     evasions = []
     for path in gui.rglob("*.py"):

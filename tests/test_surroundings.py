@@ -1,7 +1,5 @@
 """No test notices the fonts, language, time zone or paths of the computer that it runs on."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """A new field of a VM needs a kind, and some code goes through the fields by hand. These tests say where."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 from types import ModuleType

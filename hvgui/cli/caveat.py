@@ -1,7 +1,5 @@
 """The reminders that an answer may not hold for the real cluster."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     stand_in_note,

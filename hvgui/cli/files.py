@@ -1,7 +1,5 @@
 """File handling for commands: checks output paths, creates labs and reads the cluster of a lab."""
 
-from __future__ import annotations
-
 import errno
 import os
 from collections.abc import Iterable, Sequence

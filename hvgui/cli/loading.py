@@ -1,7 +1,5 @@
 """Loads the cluster that a command names, and says where it differs from its file."""
 
-from __future__ import annotations
-
 import warnings
 
 from hvgui.cli.terminal import print_error

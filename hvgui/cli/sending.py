@@ -1,7 +1,5 @@
 """The options that `hvgui report` and `hvgui follow` share: where to send, and which risks to keep quiet about."""
 
-from __future__ import annotations
-
 import argparse
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The output of commands: tables, JSON, progress, error messages and exit codes."""
 
-from __future__ import annotations
-
 import errno
 import io
 import os

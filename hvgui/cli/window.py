@@ -1,7 +1,5 @@
 """Opens the window, or tests it without a screen for `hvgui --smoke`. Qt is imported only then."""
 
-from __future__ import annotations
-
 import gc
 import importlib
 import os

@@ -1,7 +1,5 @@
 """Labels: the text that people see for states and other enumerations. Files use other words, which never change."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, Policy, WatchedResource, WatchMode

@@ -1,7 +1,5 @@
 """The version of the simulation. Labs remember it, because another version can lead to other results."""
 
-from __future__ import annotations
-
 GENERATION = 16
 """Raised, at most once per release, whenever a change makes the same world develop differently: a formula, the order of
 a procedure, or a check that accepts or refuses something new. A lab without this number counts as generation 0.

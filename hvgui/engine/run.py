@@ -11,8 +11,6 @@ Each of them is handled in two steps. First its handler changes the records and 
 happened. Then `_work_out_consequences` lets everything that may be concerned react, until nothing is left.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import msgspec

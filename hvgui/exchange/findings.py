@@ -12,8 +12,6 @@ right effect on Health:
 `doubt` and `loss` have no effect on Health. They are for tables of VMs, which ask the user instead.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.events import Level

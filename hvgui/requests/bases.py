@@ -1,7 +1,5 @@
 """The bases of requests on a cluster. Their `check` adds Health's findings, the last partners and what isn't known."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import ClassVar, final
 

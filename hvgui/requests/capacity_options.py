@@ -1,7 +1,5 @@
 """Ways to get more capacity: what a user can ask for, and each option with its requests and its result."""
 
-from __future__ import annotations
-
 from datetime import date
 from typing import Literal
 

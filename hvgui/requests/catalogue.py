@@ -1,7 +1,5 @@
 """The catalogue of all request types, by name. It imports every module that defines requests."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import hvgui.requests.add_readings

@@ -22,8 +22,6 @@ A `Lab` holds a simulated cluster and its clock. Time passes only when you let i
   `plan_maintenance` and `validate` answer questions and leave the lab as it is.
 """
 
-from __future__ import annotations
-
 from hvgui.simulation.capacity import LabCapacity
 from hvgui.simulation.errors import RefusedError, WrongArgumentError, WrongRequestError
 from hvgui.simulation.figures import Figures

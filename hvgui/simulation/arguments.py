@@ -3,8 +3,6 @@
 Each function takes the name of the argument for its message, and raises WrongArgumentError.
 """
 
-from __future__ import annotations
-
 import contextlib
 import datetime
 import decimal

@@ -1,7 +1,5 @@
 """The result of `Lab.capacity`, with plain values instead of the engine's records. `hvgui capacity` prints the same."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from datetime import date
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A lab's performance data over time: `Figures` gives it as numpy columns, and `MetricsRecorder` collects it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The result of `Lab.health`, with names instead of IDs. `hvgui health` prints the same."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The result of `Lab.incidents`: what happened in a lab, and in the logs of the cluster that it was imported from."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import TYPE_CHECKING
 

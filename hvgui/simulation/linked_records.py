@@ -4,8 +4,6 @@ Their fields hold the engine's own plain values, so they can be encoded like its
 `__dict__`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Self, SupportsIndex
 

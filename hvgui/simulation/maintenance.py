@@ -5,8 +5,6 @@ use IDs and seconds. A *night* is one maintenance of all nodes, and a *way out* 
 problem.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Work on nodes and storage that continues in the background: a drain, a node that boots, maintenance."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import Operation

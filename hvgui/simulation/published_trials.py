@@ -4,8 +4,6 @@ What a source states is entered, and everything else keeps hvgui's defaults. Whe
 256 GB, a VM has 1 GB, "idle" is 1 % processor load, and 2012 runs as 2012 R2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The result of `Lab.readings`. A *reading* is the state of the real cluster in one inventory."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import date
 from os import PathLike

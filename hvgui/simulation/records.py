@@ -1,7 +1,5 @@
 """The VMs, nodes and events of a lab as lists that can be searched by name and print as text or HTML tables."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from html import escape
 from typing import Any, overload

@@ -1,7 +1,5 @@
 """Saves a program's reports and runbooks. Without `force`, a method only replaces what it has written itself."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tasks of a lab, such as a migration, a start or a clone, and what they have in common with operations."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """A method for each of the most common requests. `Lab.ask` makes all others."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 
 from hvgui.cluster.records.nodes import Node

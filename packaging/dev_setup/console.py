@@ -1,7 +1,5 @@
 """Console output, errors and progress for the setup and build scripts."""
 
-from __future__ import annotations
-
 import shlex
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The virtual environment. Packages are installed again whenever pyproject.toml or the pinned versions change."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

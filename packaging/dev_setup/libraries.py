@@ -1,7 +1,5 @@
 """The shared libraries that Qt's wheels need on Linux, and the packages that contain them."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import sys

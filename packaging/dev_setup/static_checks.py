@@ -1,7 +1,5 @@
 """The checks that read the code without running it: ruff, the import contracts and mypy."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Installs missing system packages with apt. On other systems, it tells the user what to install."""
 
-from __future__ import annotations
-
 import importlib.util
 import os
 import shutil

@@ -5,8 +5,6 @@
 With names such as `quorum`, only the scenes with those pictures are played.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -4,8 +4,6 @@ The cluster is made up, and the same seed always gives the same files. It has gr
 administrators: its four nodes were bought at three times, and it has the problems that `add_problems` lists.
 """
 
-from __future__ import annotations
-
 import json
 import random
 from datetime import datetime, timedelta, timezone

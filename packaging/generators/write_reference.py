@@ -8,8 +8,6 @@ written by hand. A mark also selects what its table contains: `<!-- commands ask
 what this writes.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The AppImage: one file that runs on any Linux desktop without being installed."""
 
-from __future__ import annotations
-
 import os
 import platform
 import shutil

@@ -1,7 +1,5 @@
 """The command line of build.py."""
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import sys

@@ -1,7 +1,5 @@
 """Which modules and files are included in the frozen program, and which are excluded."""
 
-from __future__ import annotations
-
 import re
 from importlib import metadata
 from pathlib import Path, PurePosixPath

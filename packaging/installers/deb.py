@@ -1,7 +1,5 @@
 """The package for Debian and Ubuntu."""
 
-from __future__ import annotations
-
 import datetime
 import gzip
 import platform

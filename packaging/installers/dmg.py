@@ -1,7 +1,5 @@
 """The disk image for macOS: the application bundle and a link to the Applications folder."""
 
-from __future__ import annotations
-
 import platform
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The frozen program: hvgui with Python and all libraries in one folder, built in a separate environment."""
 
-from __future__ import annotations
-
 import ctypes
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Renders the icons in all sizes, using a Python that has Qt and Pillow."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The licenses of all bundled components, from resources/licences, in Debian's copyright format."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from dataclasses import dataclass

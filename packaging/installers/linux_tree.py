@@ -3,8 +3,6 @@
 The same tree is used for the .deb (under /usr), the self-extracting installer (under ~/.local) and the AppImage.
 """
 
-from __future__ import annotations
-
 import datetime
 import gzip
 import re

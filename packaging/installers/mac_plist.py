@@ -1,7 +1,5 @@
 """The Info.plist of the macOS bundle: its name, document types and minimum system version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 IDENTIFIER = "io.github.hvgui.hvgui"

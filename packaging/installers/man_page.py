@@ -1,7 +1,5 @@
 """The manual page. It's generated from `hvgui --help`, so that the two can't differ."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 

@@ -1,7 +1,5 @@
 """The portable zip for Windows: the frozen program, which runs from any folder without being installed."""
 
-from __future__ import annotations
-
 import zipfile
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Project metadata: the version, the description and the dependencies."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 
@@ -19,10 +17,10 @@ MAINTAINER = "The hvgui authors <hvgui@users.noreply.github.com>"
 
 def version() -> str:
     """Return the version that `hvgui --version` prints."""
-    text = (ROOT / "hvgui" / "__init__.py").read_text(encoding="utf-8")
+    text = (ROOT / "hvgui" / "version.py").read_text(encoding="utf-8")
     match = re.search(r'^__version__ = "([^"]+)"', text, re.MULTILINE)
     if match is None:
-        raise ValueError("hvgui/__init__.py has no __version__.")
+        raise ValueError("hvgui/version.py has no __version__.")
     return match.group(1)
 
 

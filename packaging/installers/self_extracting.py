@@ -1,7 +1,5 @@
 """The self-extracting installer for other Linux distributions. It installs into ~/.local, without root."""
 
-from __future__ import annotations
-
 import os
 import platform
 import shutil

@@ -1,7 +1,5 @@
 """The build targets, with the system and the tools that each one needs."""
 
-from __future__ import annotations
-
 import platform
 import shutil
 import sys

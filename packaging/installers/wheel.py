@@ -1,7 +1,5 @@
 """The wheel, for installation with pip."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The Windows installer. It installs per user, needs no administrator rights, and can run silently."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The version information of the .exe files, which their Properties, Task Manager and software inventories show."""
 
-from __future__ import annotations
-
 import ctypes
 from pathlib import Path
 

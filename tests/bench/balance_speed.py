@@ -4,8 +4,6 @@ Parts: `plans` (64 nodes x 1,280 VMs, 1,000 x 20,000; the best of three), `hbal`
 nodes, which takes it minutes; prints rows for tests/data/hbal_verdicts.csv).
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
 import tempfile

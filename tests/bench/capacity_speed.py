@@ -5,8 +5,6 @@ The targets are the page within 1 s and its options within 10 s for 200 VMs, in 
 `speed.py capacity` compares the whole command `hvgui capacity` with that of an earlier commit.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from collections import Counter

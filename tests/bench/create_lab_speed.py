@@ -3,8 +3,6 @@
 Prints the window's longest pause, and its ratio to the work for one preview. Both are in processor time.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import time

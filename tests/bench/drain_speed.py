@@ -6,8 +6,6 @@ All are processor times of the main thread, so other load on the machine matters
 The exit code is 1 if an aim is missed. With `drain`, the other two are left out.
 """
 
-from __future__ import annotations
-
 import statistics
 import sys
 import time

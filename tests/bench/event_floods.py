@@ -4,8 +4,6 @@ The goals: 25,000 crashes of one guest are told within 3 s, in a report under 1 
 events with frames under 16 ms, and no filter holds the window for 100 ms. Times are processor time.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import sys

@@ -4,8 +4,6 @@ A process of its own imports it, and asks for Health and for What happened. The 
 and twice the memory of release 0.7, whose source is in TREE. That gets the same events without messages.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -7,8 +7,6 @@ On a busy computer, look at the processor time, which Linux tells for the progra
 one with several processors, the answer comes no later than that.
 """
 
-from __future__ import annotations
-
 import math
 import multiprocessing
 import subprocess

@@ -5,8 +5,6 @@ computer. The exit code is 1 if the tree takes more than 10 s, a step more than 
 than half the time of that commit's collector.
 """
 
-from __future__ import annotations
-
 import argparse
 import queue
 import subprocess

@@ -9,8 +9,6 @@ five minutes, so that it takes a minute, and its growth is also given per readin
 then with it. 0 minutes or days skip that part.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import mmap

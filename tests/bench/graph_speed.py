@@ -6,8 +6,6 @@ Prints for each panel the mean and the longest time of a refresh with its repain
 that 15 refreshes a second take. For the history, it prints the time to add one sample, and sixty.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import time

@@ -6,8 +6,6 @@ longer it takes than linear growth from the previous size would give. A case is 
 seconds of processor time.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import sys

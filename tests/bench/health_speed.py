@@ -5,8 +5,6 @@ cluster is measured as it is generated, and again with too little memory and a f
 those of the processor. `--imperfect` checks so many clusters of `imperfect_inventories`, and tries their fixes.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -3,8 +3,6 @@
 The cluster has 16 nodes and 500 VMs. The exit code is 1 if the step takes more than 100, or doesn't finish.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from contextlib import closing

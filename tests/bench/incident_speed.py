@@ -3,8 +3,6 @@
 The goals are 2 s for a week with 100,000 events, and twelve times as long for ten times as many.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 import time

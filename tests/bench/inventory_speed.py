@@ -6,8 +6,6 @@ process, so the time includes loading the code that reads an inventory. The firs
 which an installed hvgui doesn't.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

@@ -7,8 +7,6 @@ states are spaced by the real clock, as in a session.
 With `--figures 365`, it only measures the graphs: one simulated hour's samples are stored over and over for 365 days.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import random

@@ -5,8 +5,6 @@ and processor time is compared, so a busy computer slows them alike.
 `--quick` leaves out other seeds and shortcuts.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from concurrent.futures import ProcessPoolExecutor

@@ -4,8 +4,6 @@ With `BENCH_TINY=1` in the environment, every benchmark does as little work as i
 the suite uses this to see that it still runs.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 

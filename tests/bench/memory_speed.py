@@ -4,8 +4,6 @@ One second's balance of a node with 384 VMs, at rest and short of memory with ev
 64 nodes and 8,000 VMs, all with dynamic memory.
 """
 
-from __future__ import annotations
-
 import statistics
 import sys
 import time

@@ -5,8 +5,6 @@ Printed: the size of the first moment, which is a whole state, what each further
 and the processor time for storing a command's moments and for reading the last one.
 """
 
-from __future__ import annotations
-
 import argparse
 import tempfile
 import time

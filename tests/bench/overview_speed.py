@@ -5,8 +5,6 @@ time. The last is measured for the whole process, the others for the main thread
 the machine matters little. The exit code is 1 if an aim is missed.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

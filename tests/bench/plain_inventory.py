@@ -1,7 +1,5 @@
 """An inventory of any size. It imports nothing of hvgui, so that earlier commits can be measured with it too."""
 
-from __future__ import annotations
-
 from typing import Any
 
 Json = dict[str, Any]

@@ -5,8 +5,6 @@ hour is committed reading by reading, as when a cluster is followed. The others 
 the same file without waiting for the disk. For a year's condensed part, use `--days 366 --step 3600 --full-hours 24`.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import random

@@ -4,8 +4,6 @@ The exit code is 1 if one of them fails. Importing hvgui and Qt costs more than 
 and each benchmark runs in a fork of this process.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import gc
 import importlib

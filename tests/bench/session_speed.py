@@ -5,8 +5,6 @@ and later ones), `file` (size, opening and saving), `storm` (300 migrations at f
 The cluster is the sample of 64 nodes and 8,000 VMs; `SAMPLE=r2-maximum` in the environment selects another.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile

@@ -3,8 +3,6 @@
 Usage: QT_QPA_PLATFORM=offscreen python tests/bench/storage_speed.py
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@ Linux: `python tests/bench/table_limits.py FOLDER [ROWS ...]`. The exports are w
 Aims: less than 2 s of processor time, and less than 500 MB.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

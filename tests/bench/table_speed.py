@@ -2,8 +2,6 @@
 `python tests/bench/table_speed.py`. Aims: less than 5 s of processor time, and less than 500 MB.
 """
 
-from __future__ import annotations
-
 import resource
 import sys
 import tempfile

@@ -5,8 +5,6 @@ also prints how long the window takes to show a past moment, and the main thread
 a while.
 """
 
-from __future__ import annotations
-
 import os
 import random
 import sys

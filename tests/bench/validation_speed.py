@@ -5,8 +5,6 @@ window, and for the report. Then it prints how late a 10 ms timer of the main th
 The results only count on a quiet computer.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile

@@ -4,8 +4,6 @@ Aim: bringing the page up to date and painting what has changed takes less than 
 time, in the median. The exit code is 1 if it is missed.
 """
 
-from __future__ import annotations
-
 import statistics
 import sys
 import tempfile

@@ -18,8 +18,6 @@ Linux only.
 
 # ruff: noqa: T201
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

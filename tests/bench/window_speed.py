@@ -8,8 +8,6 @@ tree         opening, filtering, sorting and updating at the sample's size (toda
 platform.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Commands write labs atomically, overwrite nothing without --force, and produce files that open."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

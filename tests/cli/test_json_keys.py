@@ -1,7 +1,5 @@
 """The help of each command, and so the guide, lists every key that its `--json` prints."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import shlex

@@ -1,7 +1,5 @@
 """A scenario whose cluster differs from its file says so, to each command and to Python."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Qt draws without a screen on every system."""
 
-from __future__ import annotations
-
 from hvgui.cli.window import draw_off_screen
 
 

@@ -1,7 +1,5 @@
 """How the commands differ on Windows. Tests simulate Windows where possible."""
 
-from __future__ import annotations
-
 import errno
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Files with the names of a real cluster are their owner's alone, until the owner shares them."""
 
-from __future__ import annotations
-
 import os
 import stat
 import sys

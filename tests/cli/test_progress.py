@@ -1,7 +1,5 @@
 """Progress where standard error isn't a terminal."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cli import terminal

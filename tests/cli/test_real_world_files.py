@@ -1,7 +1,5 @@
 """The real-world kinds of files in tests/data/files are read correctly."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

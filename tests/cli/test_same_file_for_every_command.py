@@ -1,7 +1,5 @@
 """Every command takes a file for the same thing, whatever its name is."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

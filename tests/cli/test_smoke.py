@@ -1,7 +1,5 @@
 """`hvgui --smoke`, which tests an installation."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

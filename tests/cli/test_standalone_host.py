@@ -3,8 +3,6 @@
 The commands and the requests come from their catalogues, so a new one is tried, or asks for an entry here.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """No command prints a stand-in as a fact, and no report has one: see `two_worlds`."""
 
-from __future__ import annotations
-
 import argparse
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The cluster as a value: totals follow every change, forks are independent, and mirrors stay in sync."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import msgspec

@@ -1,7 +1,5 @@
 """Every enumeration value has a label for use in sentences."""
 
-from __future__ import annotations
-
 import enum
 
 import pytest

@@ -4,8 +4,6 @@ It covers small nodes, failback, protected networks, memory files, latency, coor
 types, MAC addresses and shutdowns.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Rules of later releases on where a VM can run, and how it moves: affinity, devices, versions, checkpoints."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Files are recognized by content, not by name. Unsupported types are identified, with advice on what to do."""
 
-from __future__ import annotations
-
 import zipfile
 from pathlib import Path
 

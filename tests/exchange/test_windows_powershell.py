@@ -1,7 +1,5 @@
 """What Windows judges where it can: the scripts run in its own PowerShell, and PSScriptAnalyzer reads them."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """A small cluster behind a bridge, without an engine, for the tests of the window's parts."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

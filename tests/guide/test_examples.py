@@ -9,8 +9,6 @@
 Whatever else a page prints must be listed in `CANT_RUN`, where each entry has to be in use.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import textwrap

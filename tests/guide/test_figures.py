@@ -1,7 +1,5 @@
 """The limits, thresholds and samples that the guide describes in words are those of the program."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

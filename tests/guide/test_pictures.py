@@ -1,7 +1,5 @@
 """One script takes every picture of the guide, and its files can be read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from pictures.png import write_png

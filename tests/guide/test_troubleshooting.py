@@ -1,7 +1,5 @@
 """A user finds an entry of Troubleshooting by searching for the message, so the page has to quote the program."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

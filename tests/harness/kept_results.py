@@ -1,7 +1,5 @@
 """Keeps the immutable results of slow set-up for later tests, unless a test may have patched the product."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from functools import lru_cache, wraps

@@ -1,7 +1,5 @@
 """Random tests try few seeds and examples in the suite, and more with `HVGUI_TEST_LONG=1` in the environment."""
 
-from __future__ import annotations
-
 import os
 
 IS_LONG = bool(os.environ.get("HVGUI_TEST_LONG"))

@@ -4,8 +4,6 @@ A code is made where it's passed to a parameter or field named `code`. It's comp
 something named `code` or `codes`, or stands in a table's column of codes. Constants are followed across modules.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections import defaultdict

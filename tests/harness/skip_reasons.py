@@ -1,7 +1,5 @@
 """Ends a run with one line for each reason of a skip. pytest's own list has a line for each place, hundreds in all."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Generator
 

@@ -1,7 +1,5 @@
 """A small cluster, a manually advanced clock, and the engine's loop without its thread."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """bootstrap.py: what the first start installs, what the second one skips, and its error messages."""
 
-from __future__ import annotations
-
 import ast
 import os
 import re

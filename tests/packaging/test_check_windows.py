@@ -1,7 +1,5 @@
 """The check under Wine names tests that exist, continues after a failure, and ends with one summary."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """The generated tables of the guide match the program."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """For Windows and macOS, mypy checks every file that can mean something else there."""
 
-from __future__ import annotations
-
 import importlib.util
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The GitHub workflow, which can't be run here: every script, argument and file that it names exists."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from fnmatch import fnmatchcase

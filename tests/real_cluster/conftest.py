@@ -1,7 +1,5 @@
 """What all tests of a followed cluster share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from unittest import mock
 

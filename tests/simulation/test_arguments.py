@@ -1,7 +1,5 @@
 """Every argument of `Lab` is converted or refused where it enters, and what was accepted can be saved."""
 
-from __future__ import annotations
-
 import datetime
 import inspect
 from decimal import Decimal

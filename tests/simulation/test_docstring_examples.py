@@ -1,7 +1,5 @@
 """The examples in the docstrings of the API, and the worked examples for contributors, run as printed."""
 
-from __future__ import annotations
-
 import doctest
 import importlib
 import pkgutil

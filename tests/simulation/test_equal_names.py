@@ -1,7 +1,5 @@
 """Of two VMs with one name, each can be addressed, the name alone is refused, and nothing reaches both."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

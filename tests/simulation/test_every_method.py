@@ -1,7 +1,5 @@
 """Every method of `Lab` on every platform, in an order that the seed decides: it works, or it says why it can't."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import os

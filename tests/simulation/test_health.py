@@ -1,7 +1,5 @@
 """The health check for programs: findings, trying and making their fixes, and accepting risks."""
 
-from __future__ import annotations
-
 import pickle
 
 import pytest

@@ -1,7 +1,5 @@
 """The public Python API: labs are made, asked, looked at, forked and saved."""
 
-from __future__ import annotations
-
 import math
 import re
 import subprocess

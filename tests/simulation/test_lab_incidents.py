@@ -1,7 +1,5 @@
 """`Lab.incidents`, and the incidents that an imported lab and its Health take from the cluster's logs."""
 
-from __future__ import annotations
-
 import json
 import pickle
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Memory, drives, volumes and disks grow, or say why they can't."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

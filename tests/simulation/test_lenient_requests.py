@@ -1,7 +1,5 @@
 """Requests that leave a choice open, or give an odd size, are carried out with a warning."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A restart for new memory settings is one task, which needs no window to finish."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import msgspec

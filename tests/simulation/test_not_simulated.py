@@ -1,7 +1,5 @@
 """A request on something that wasn't read is accepted as unknown. It changes nothing, and gets no commands."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

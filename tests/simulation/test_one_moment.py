@@ -1,7 +1,5 @@
 """A request sees everything that the one before it causes at once, in programs and forecasts as in the window."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab, RefusedError

@@ -1,7 +1,5 @@
 """What administrators have reported of real clusters, and the lab once got wrong."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What the past moves of some VMs teach about their route, their nodes, and the processors that they can run on."""
 
-from __future__ import annotations
-
 import json
 from datetime import timedelta
 from itertools import pairwise

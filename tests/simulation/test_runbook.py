@@ -1,7 +1,5 @@
 """Requests from Python reach a runbook, directly and through a saved lab."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Without `force`, a program only replaces the files that it has saved itself, and only as it has left them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A lab that a program opens and saves keeps the history of its file."""
 
-from __future__ import annotations
-
 import pickle
 import shutil
 import stat

@@ -1,7 +1,5 @@
 """Where the inputs of an imported lab come from, how they are corrected, and what a new reading keeps of that."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

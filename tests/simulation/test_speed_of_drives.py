@@ -1,7 +1,5 @@
 """A node's own drive learns its speed by the rule that volumes have: from a timed job, or from an entered copy."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

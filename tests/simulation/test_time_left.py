@@ -1,7 +1,5 @@
 """The time that a task's band shows agrees with the forecast, which is how the migration ends."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import migration_progress
 from tests.harness.inventories.realistic_inventory import vm_entry

@@ -1,7 +1,5 @@
 """Where a real cluster's speed is a guess, times are ranges, and what the user knows narrows them."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

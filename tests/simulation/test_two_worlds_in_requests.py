@@ -1,7 +1,5 @@
 """No check, forecast, event, script or runbook of a request tells a stand-in as a fact: see `two_worlds`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

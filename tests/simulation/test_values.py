@@ -1,7 +1,5 @@
 """What a lab returns can be used as programs do: in JSON and CSV, sorted, pickled and copied."""
 
-from __future__ import annotations
-
 import copy
 import csv
 import io

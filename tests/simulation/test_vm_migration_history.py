@@ -1,7 +1,5 @@
 """What a real cluster has shown of a VM or a node counts for more than what hvgui assumes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from datetime import timedelta

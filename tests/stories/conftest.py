@@ -1,7 +1,5 @@
 """Fixtures that run the whole program on a lab that a story provides."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Callable, Iterator

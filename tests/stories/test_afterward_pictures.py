@@ -1,7 +1,5 @@
 """Each item of the row Afterward opens its picture, and nothing flips while the user works."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QAccessible

@@ -5,8 +5,6 @@ Some jobs are canceled, and then sent again. The laws of `card_laws.py` are chec
 With nine jobs in each lab, the test command tries 18, CI about 70, and a release 504.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from random import Random
 from typing import Any

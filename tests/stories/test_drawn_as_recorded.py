@@ -1,7 +1,5 @@
 """The four dialogs in a lab in which no two figures are alike, so that the law of drawings can tell them apart."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 Root may write to any file, so a protected one only stays here if hvgui itself respects it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

@@ -4,8 +4,6 @@ A story does what a user does, by the labels on screen. It asserts states, codes
 and special cases are in the folders of the subjects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """In a large cluster, a dialog draws its job before the cluster is judged, and an early press waits for the color."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

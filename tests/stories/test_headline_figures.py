@@ -1,7 +1,5 @@
 """Every headline figure of the four dialogs follows its inputs, or else is marked as assumed and rounded."""
 
-from __future__ import annotations
-
 import re
 
 import numpy as np

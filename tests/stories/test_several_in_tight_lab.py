@@ -1,7 +1,5 @@
 """Jobs for several VMs in a lab with little room. The law on drawings compares the lines of each dialog meanwhile."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QScrollBar

@@ -3,8 +3,6 @@
 Run by test_strictness.py in a process of its own.
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import gc
 import logging

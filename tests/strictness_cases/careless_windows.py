@@ -1,7 +1,5 @@
 """As careless.py, with Qt."""
 
-from __future__ import annotations
-
 import functools
 import gc
 import threading

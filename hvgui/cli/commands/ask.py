@@ -1,7 +1,5 @@
 """`hvgui ask`: runs a request in a lab."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from collections.abc import Sequence

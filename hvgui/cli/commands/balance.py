@@ -1,7 +1,5 @@
 """`hvgui balance`: plans live migrations that balance a cluster, and runs them with `--apply`."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`hvgui capacity`: says how many more VMs fit, until when the cluster lasts, and what to buy."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`hvgui collect`: saves the inventory of a real cluster, or anonymizes an inventory or a recording."""
 
-from __future__ import annotations
-
 import argparse
 import math
 import tempfile

@@ -1,7 +1,5 @@
 """`hvgui compare-measured`: compares the model with times or memory readings of Hyper-V, or measured migrations."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The part of `hvgui compare-measured` that compares forecasts with published measurements of Hyper-V."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cli.terminal import format_table, print_json, print_lines, progress

@@ -1,7 +1,5 @@
 """`hvgui follow`: follows a real cluster or the practice cluster, prints what happens, and records it."""
 
-from __future__ import annotations
-
 import argparse
 import math
 import queue

@@ -1,7 +1,5 @@
 """`hvgui follow --check`: checks the connection to a cluster, and prints the result of each query."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, print_json, print_lines, progress

@@ -1,7 +1,5 @@
 """`hvgui health`: says whether a cluster is all right, and what to fix first."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from collections.abc import Iterator

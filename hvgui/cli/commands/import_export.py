@@ -1,7 +1,5 @@
 """`hvgui import` and `hvgui export`: import VMs into a lab, and export a VM to a folder."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 import textwrap

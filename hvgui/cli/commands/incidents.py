@@ -1,7 +1,5 @@
 """`hvgui incidents`: says which VMs were down, for how long, and why."""
 
-from __future__ import annotations
-
 import argparse
 import gc
 import textwrap

@@ -1,7 +1,5 @@
 """`hvgui inventory`: creates a lab from an inventory, or plans one for a table of VMs."""
 
-from __future__ import annotations
-
 import argparse
 from collections import Counter
 from pathlib import Path

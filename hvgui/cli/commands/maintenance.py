@@ -1,7 +1,5 @@
 """`hvgui maintenance`: plans a night of updates or a rolling upgrade on copies of a cluster."""
 
-from __future__ import annotations
-
 import argparse
 import math
 import shlex

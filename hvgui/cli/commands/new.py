@@ -1,7 +1,5 @@
 """`hvgui new`: creates a lab from options, as Create lab in the window does."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Callable
 from enum import Enum

@@ -1,7 +1,5 @@
 """`hvgui readings`: lists the readings of a lab, and adds inventories to them."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from itertools import pairwise

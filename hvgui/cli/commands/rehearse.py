@@ -1,7 +1,5 @@
 """`hvgui rehearse`: runs a scenario on one or all platforms, and prints the result of each request."""
 
-from __future__ import annotations
-
 import argparse
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """`hvgui report`: reads a cluster once, says how it is and what is new, and sends that to the user's addresses."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import textwrap

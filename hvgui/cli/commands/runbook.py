@@ -1,7 +1,5 @@
 """`hvgui runbook`: turns a rehearsal into a PowerShell script, and compares its forecast with a real run."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Sizing for `hvgui inventory`: plans a cluster that can host a table of VMs, such as an RVTools export."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase

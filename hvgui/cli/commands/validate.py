@@ -1,7 +1,5 @@
 """`hvgui validate`: validates a cluster."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from collections.abc import Iterator

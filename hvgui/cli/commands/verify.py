@@ -1,7 +1,5 @@
 """`hvgui verify`: replays a lab and reports the first difference from what its file contains."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`hvgui vhd`: inspects, creates and edits virtual hard disk files."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Callable, Iterator

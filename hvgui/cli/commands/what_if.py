@@ -1,7 +1,5 @@
 """`hvgui whatif`: simulates failures, drains and higher load on copies of a cluster."""
 
-from __future__ import annotations
-
 import argparse
 import textwrap
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The findings of a health check that somebody has decided to live with."""
 
-from __future__ import annotations
-
 import msgspec
 
 POOL_AT_RISK = "pool-at-risk"

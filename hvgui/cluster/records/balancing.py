@@ -10,8 +10,6 @@ and leaves clusters of up to four nodes alone. It turns off at most one of five 
 so on, unless `least_nodes` says otherwise. A node's power consumption is our assumption.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """A whole cluster as plain records, the changes to them, and how several changes are combined into one."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks

@@ -1,7 +1,5 @@
 """Events: what happened, when and to which object, with an explanation of each kind."""
 
-from __future__ import annotations
-
 import enum
 import functools
 import tomllib

@@ -3,8 +3,6 @@
 The lab has an assumed value in place of each. A verdict never rests on that value: see `rules/knowledge/gaps.py`.
 """
 
-from __future__ import annotations
-
 import enum
 from datetime import datetime
 

@@ -1,7 +1,5 @@
 """What the guests ask of each node and each SAN, summed up so that a boot needn't look at every VM."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from operator import attrgetter
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Most of these values are only shown and searched, and an odd one never fails an import.
 """
 
-from __future__ import annotations
-
 import contextlib
 import enum
 from collections.abc import Iterable

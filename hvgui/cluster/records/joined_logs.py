@@ -1,7 +1,5 @@
 """Joins excerpts of Windows' logs, limits them and packs them. Time that no excerpt covers stays uncovered."""
 
-from __future__ import annotations
-
 import zlib
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence

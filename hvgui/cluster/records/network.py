@@ -4,8 +4,6 @@ The physical switch, the domain controller and the clients aren't simulated. The
 lab that names its switch also reports how that switch learns where a VM is.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

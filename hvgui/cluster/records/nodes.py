@@ -1,7 +1,5 @@
 """Nodes: the physical servers of a cluster, and their Windows installations."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

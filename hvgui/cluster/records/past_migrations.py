@@ -1,7 +1,5 @@
 """The live migrations in the event logs of an imported cluster, and how well hvgui forecasts them."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.releases.profiles import Transport

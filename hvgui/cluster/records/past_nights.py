@@ -3,8 +3,6 @@
 A patch night is one round of updates: node after node is drained, updated and restarted. A node's part is its "turn".
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 from datetime import datetime, timedelta

@@ -3,8 +3,6 @@
 A lab saves its state often and sends it to other processes, so whatever grows with the number of VMs is kept packed.
 """
 
-from __future__ import annotations
-
 import math
 import struct
 import zlib

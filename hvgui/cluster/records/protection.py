@@ -3,8 +3,6 @@
 None of this is simulated. Ages count back from the reading, and don't grow with the lab's clock.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 

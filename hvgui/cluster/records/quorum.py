@@ -21,8 +21,6 @@ considered down after `threshold` missed heartbeats in a row. Defaults and range
 (`ranges_of`) and wait longer (`usual_heartbeat`).
 """
 
-from __future__ import annotations
-
 import enum
 from bisect import bisect_left
 from collections.abc import Container, Iterable

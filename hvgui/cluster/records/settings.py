@@ -4,8 +4,6 @@ Each random failure's kind and time depend only on the seed and the failure's nu
 with the same seed get the same sequence. That is the failures' own seed or, without one, the lab's.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

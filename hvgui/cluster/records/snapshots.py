@@ -6,8 +6,6 @@ files. A deleted snapshot disappears from the tree immediately. Its files stay w
 (`is_deleted`), and are merged once only one does.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -5,8 +5,6 @@ The import notes each input's source together with its value. An input whose val
 describes the real cluster, while any other change is only tried.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -9,8 +9,6 @@ bytes, u l / H bytes are expected to overlap, and a merge frees those. New data,
 overlaps nothing.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 

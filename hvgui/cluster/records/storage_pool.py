@@ -4,8 +4,6 @@ To the rest of hvgui, the pool is a `San`, and each of its volumes is a `Lun` of
 only a pool has. `rules.pool_capacity` says how much fits, and `rules.pool_health` which volumes are online.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from datetime import datetime

@@ -5,8 +5,6 @@ immediately, and its work finishes later. The latest finished operations are kep
 sees their results. So is work on a VM that took no time and therefore had no task, such as a revert.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -5,8 +5,6 @@ table, and so does a new reading of a cluster (`exchange/inventory/comparing/kep
 not annotations of the record, because programs inspect the types of that.
 """
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.records.gaps import OptionalSetting

@@ -1,7 +1,5 @@
 """The parts of a VM: adapters, memory, devices, integration services, automatic actions, load and clients."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

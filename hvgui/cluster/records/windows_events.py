@@ -1,7 +1,5 @@
 """Events as Windows logs them: by provider, number and fields. Their messages are translated, so no rule reads them."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

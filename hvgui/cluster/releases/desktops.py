@@ -4,8 +4,6 @@ The configuration versions are from Microsoft's "Upgrade virtual machine version
 Server", and the missing features from its "Introduction to Hyper-V on Windows".
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.releases.profiles import Profile

@@ -8,8 +8,6 @@ Second level address translation costs about 2 % of the processors' time; withou
 tables, which costs about 10 % (figures from Microsoft's material on Windows Server 2008 R2).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgspec

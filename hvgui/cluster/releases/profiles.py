@@ -11,8 +11,6 @@ must leave the behavior of stored profiles unchanged. The table below gives each
 the first sentence of a field's docstring, unless the releases differ in it.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """A load balancing plan: live migrations in a feasible order, and their result."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -14,8 +14,6 @@ Each thing is said once. A remark is known by its code and its subject, whatever
 True
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable

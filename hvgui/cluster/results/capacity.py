@@ -4,8 +4,6 @@
 "runway" is the time until a resource runs out.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 from datetime import date, timedelta

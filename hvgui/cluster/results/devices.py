@@ -1,7 +1,5 @@
 """The devices that the bytes of jobs cross, and how busy each is in one second."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """That a guest cluster evicts a member whose blackout outlasts its heartbeats, and the sentences that say so."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import msgspec

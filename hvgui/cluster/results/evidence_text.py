@@ -3,8 +3,6 @@
 A "blind spot" is a period that no log or poll covers. A "quiet" period is one in which no failure was found.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """What a failure would do, as its dialog shows it."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.results.brief import Brief

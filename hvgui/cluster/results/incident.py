@@ -8,8 +8,6 @@ by the names that they had then, because they may be gone today. Times are on th
 are negative before its first day.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 from itertools import zip_longest

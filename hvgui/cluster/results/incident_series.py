@@ -1,7 +1,5 @@
 """Groups repeated incidents and events, so that a guest in a crash loop doesn't bury the one failure of a node."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
 from itertools import chain, groupby

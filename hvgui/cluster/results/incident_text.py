@@ -4,8 +4,6 @@ Begin with `incident_title`, `incident_line` and `incident_sentence`. The texts 
 users' names. Estimates say "about", and what wasn't read is never called fine.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence

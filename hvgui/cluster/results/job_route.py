@@ -1,7 +1,5 @@
 """The route of a job that writes files, and the device that limits it. Forecasts and samples share this."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from functools import cached_property

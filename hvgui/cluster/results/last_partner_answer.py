@@ -1,7 +1,5 @@
 """Puts the warning that a job stops the last of some partners into the headline of its answer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

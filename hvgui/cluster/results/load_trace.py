@@ -3,8 +3,6 @@
 Loads are shares of a node's capacity. NaN stands for a node that is down, or for what wasn't measured or judged.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.records.balancing import WatchedResource

@@ -1,7 +1,5 @@
 """Windows' events as incidents refer to them: without repeats, with their node, and on one common clock."""
 
-from __future__ import annotations
-
 import enum
 from bisect import bisect_left, bisect_right
 from operator import attrgetter

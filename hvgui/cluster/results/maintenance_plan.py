@@ -8,8 +8,6 @@ is one that saves time.
 have no limits or sentences of their own. Moments are nanoseconds on the lab's clock.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 A picture never shows more than is known. Where a curve would be a guess, it's a `MissingPicture`, which says why.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

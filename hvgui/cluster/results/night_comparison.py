@@ -1,7 +1,5 @@
 """The last patch night of a real cluster beside what hvgui would have forecast for it."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.past_nights import NightStep, PastStep

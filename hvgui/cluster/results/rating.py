@@ -1,7 +1,5 @@
 """How serious a statement, a finding or a verdict is, which decides its color."""
 
-from __future__ import annotations
-
 import enum
 
 

@@ -1,7 +1,5 @@
 """The forecast of how an incident in progress continues if no further request is made."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.results.incident import StateSpan

@@ -1,7 +1,5 @@
 """How serious and how urgent a finding of Health is."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """What a job that writes disk files does to the disks of other VMs, and the sentence that says so."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 

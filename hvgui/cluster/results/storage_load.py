@@ -1,7 +1,5 @@
 """A storage system as one job sees it: who uses it, and who waits behind the job. Forecasts and samples share this."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from functools import cached_property
 from typing import NamedTuple

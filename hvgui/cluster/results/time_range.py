@@ -1,7 +1,5 @@
 """How long work may take on a real cluster whose speed is a guess, and what would narrow that."""
 
-from __future__ import annotations
-
 import math
 
 import msgspec

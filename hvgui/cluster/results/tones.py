@@ -1,7 +1,5 @@
 """The colors of texts, icons and marks: a `Rating`, or an `Ink` that rates nothing."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.results.rating import Rating

@@ -4,8 +4,6 @@
 a sawtooth (`UseSawtooth`), or a sudden recent rise (`UseRise`).
 """
 
-from __future__ import annotations
-
 import math
 
 import msgspec

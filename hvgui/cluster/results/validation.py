@@ -1,7 +1,5 @@
 """Results of cluster validation."""
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from typing import Literal

@@ -4,8 +4,6 @@
 these records, and has no rule, color or number of its own.
 """
 
-from __future__ import annotations
-
 import enum
 from typing import Literal
 

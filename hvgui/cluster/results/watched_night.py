@@ -4,8 +4,6 @@ A recording keeps a night as `NightRecord`s, and `nights_of` puts them together 
 never change. Moments are milliseconds by the recording's clock, nodes go by name, and VMs by their ID in lower case.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 

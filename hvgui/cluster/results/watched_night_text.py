@@ -1,7 +1,5 @@
 """The sentences on a watched night, which the band, its dialog and the reports share."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.maintenance_plan import format_minutes
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.watched_night import Turn, TurnPhase, WatchedNight

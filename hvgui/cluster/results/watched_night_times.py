@@ -1,7 +1,5 @@
 """The times of a watched night: what its steps have taken, when it will end, and what the next plan learns from it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime
 from statistics import fmean

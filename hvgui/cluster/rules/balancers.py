@@ -1,7 +1,5 @@
 """Says which of the two balancers of `records/balancing.py` acts."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import BalancerMode, WatchMode
 

@@ -1,7 +1,5 @@
 """The judge of whether clients notice a migration. All other places only word its `Harm`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

@@ -7,8 +7,6 @@ finds numbers of a VM that can't be simulated, such as NaN.
 Untrusted data (a checkpoint, an imported VM) gets these checks before anything is built from it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 

@@ -4,8 +4,6 @@ The catalogue in `health` names the actions that each check endangers, and `Requ
 The table in `requests/findings/blind_spots.py` says for each action what can't be seen.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterable, Sequence
 

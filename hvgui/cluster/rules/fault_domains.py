@@ -3,8 +3,6 @@
 Begin with `places`, which lists them as `FaultDomain`s. "Place" is the short word for any of the three.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.cluster import Cluster, remembered

@@ -4,8 +4,6 @@ Hyper-V calculates its reserve while it runs, and Microsoft has published the fo
 (Virtualization-Documentation, `hyperv-tools/root-memory-reserve`). So the result is an assumption.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.values.units import GIB, MIB
 
 HOST_RESERVE_FORMULA = "384 MB plus 30 MB per GB of memory"

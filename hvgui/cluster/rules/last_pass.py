@@ -1,7 +1,5 @@
 """Why a live migration has paused its VM although much memory was left. The bars of its passes show the same."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult

@@ -4,8 +4,6 @@ The source is Microsoft's "Windows Server virtualization licensing guidance", bu
 access licenses and replica hosts are left out.
 """
 
-from __future__ import annotations
-
 import math
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Live migration: its speed and size on the wire, depending on the platform, cluster settings and transport."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from math import inf
 

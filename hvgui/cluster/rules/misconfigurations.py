@@ -6,8 +6,6 @@ Cluster service that doesn't start with Windows leaves it out after a restart. A
 the wrong network gets them over the management network. The other misconfigurations only show up in validation.
 """
 
-from __future__ import annotations
-
 import enum
 from typing import TYPE_CHECKING
 

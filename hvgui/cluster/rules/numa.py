@@ -1,7 +1,5 @@
 """The NUMA nodes of a server: each is a processor, or a part of one, with the memory that is attached to it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster, remembered, remembered_until
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node, NumaNode

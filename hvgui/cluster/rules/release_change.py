@@ -3,8 +3,6 @@
 This isn't a rolling upgrade: all nodes change at once, and the new release may be an older one.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from msgspec.structs import replace

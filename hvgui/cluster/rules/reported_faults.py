@@ -1,7 +1,5 @@
 """Looks up the faults that were read from a real cluster. Thousands of VMs can have one, and plans ask for each."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.values.ids import VmId

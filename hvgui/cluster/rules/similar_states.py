@@ -5,8 +5,6 @@ here may read everything else, apart from the operations that have ended. Of fil
 has read, and holds while that is the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable
 from functools import wraps
 from operator import attrgetter

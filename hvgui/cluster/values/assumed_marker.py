@@ -4,8 +4,6 @@ It belongs to the text alone. Sorting, JSON and the API keep their plain numbers
 a painter draws `60 GB?`, while the tooltip and the text for screen readers keep it.
 """
 
-from __future__ import annotations
-
 MARK = " (assumed)"
 SHORT_MARK = "?"
 BOOT_NOTE = "The time that a guest takes to boot is assumed."

@@ -5,8 +5,6 @@ history has a fixed first day, and other labs have no dates. Their first day cou
 the usual maintenance window on that day. Every day has 24 hours: the clock isn't changed for daylight saving time.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta

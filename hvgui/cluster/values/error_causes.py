@@ -1,7 +1,5 @@
 """Chooses the likely cause of a failure from all that Windows has said about it, and words it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What a row of the table of Windows' errors consists of."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Mapping
 from typing import NamedTuple

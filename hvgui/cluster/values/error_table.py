@@ -5,8 +5,6 @@ cures are model-judged, and none was tried on Hyper-V. Those articles also have 
 such as deleting a checkpoint's file. No row advises one.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.values.error_rows import (
     FILE_OPERATIONS,
     CausePlace,

@@ -4,8 +4,6 @@ IDs are small integers that are never used twice. They start at 0 and are handed
 id is also its row in the engine's columns.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator
 from functools import reduce

@@ -1,7 +1,5 @@
 """Formats lists of names for sentences, and generates unique names and file names."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable, Sequence

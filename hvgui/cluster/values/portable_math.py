@@ -5,8 +5,6 @@ another. These functions only add, multiply and divide, which IEEE 754 defines e
 the last place of the true value.
 """
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

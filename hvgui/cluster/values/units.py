@@ -6,8 +6,6 @@ Windows and common usage: KB, MB, GB and TB are read as powers of 1024, as KiB .
 (`MB/s`, `Mbit/s`) are powers of 1000, as vendors print them.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 

@@ -1,7 +1,5 @@
 """Finds Windows' error codes in texts, and looks them up. Windows translates its words, so only codes decide."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -4,8 +4,6 @@ r"""Takes Windows paths apart, on every system, with or without the prefix for l
 scripts compare it with what Hyper-V reports. Whatever decides on a path asks this module.
 """
 
-from __future__ import annotations
-
 import ntpath
 import re
 from functools import lru_cache

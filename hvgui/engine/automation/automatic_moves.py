@@ -8,8 +8,6 @@ A VM that runs away from the site of its storage is live migrated there when its
 `cluster_service.storage_site_timer`.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What a `drain` reports: which VMs went where and over which networks, and why others had to stay."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -9,8 +9,6 @@ After a drain, VMs return by priority, by the same method that they left with, a
 Each is tried once: one that can't return stays where it is, and an event says why.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

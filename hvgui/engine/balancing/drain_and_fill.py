@@ -3,8 +3,6 @@
 VMs and nodes are given by their rows in the `Population`, which is `placement.of`. No real VM is moved here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

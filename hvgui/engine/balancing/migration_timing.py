@@ -1,7 +1,5 @@
 """Forecasts the durations and blackouts of the live migrations that load balancing considers."""
 
-from __future__ import annotations
-
 from functools import cached_property
 
 import numpy as np

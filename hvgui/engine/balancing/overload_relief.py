@@ -4,8 +4,6 @@ Its target must stay below every limit by a margin. At steady load, targets ther
 moved back, and each move reduces the number of overloaded nodes or the load of one of them.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 
 import msgspec

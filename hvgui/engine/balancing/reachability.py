@@ -3,8 +3,6 @@
 That is slow for thousands of VMs. So VMs with the same requirements form a class, which is evaluated only once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

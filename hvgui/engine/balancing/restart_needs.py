@@ -1,7 +1,5 @@
 """The resources that each VM needs to restart after a node failure, as tables for the quick test of `spare_guard`."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import NamedTuple
 

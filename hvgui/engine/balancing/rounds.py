@@ -5,8 +5,6 @@ keeps it to the end. If VMs wait for each other's memory, one of them moves to a
 possible either, moves are left out.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

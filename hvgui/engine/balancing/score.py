@@ -7,8 +7,6 @@ primary node, 16 more. On shared storage (template `ext`) free disk is the same 
 memory is reserved for secondaries.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -1,7 +1,5 @@
 """The timer for failback. `automation.failback` handles it, because moving VMs belongs to a higher layer."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.units import nanoseconds

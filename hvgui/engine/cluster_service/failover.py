@@ -23,8 +23,6 @@ Steps 5 to 7 also start VMs that the cluster itself has saved or interrupted, an
 can only start on their own node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

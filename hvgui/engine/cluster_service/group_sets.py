@@ -4,8 +4,6 @@ Nothing reports when a set has started. It's noticed when a waiting VM is checke
 therefore changes the world: it notes since when the set is ready (`world.sets_since`), where its delay begins.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import TYPE_CHECKING
 

@@ -8,8 +8,6 @@ A bad link loses heartbeats at random. For such a node, the time at which too ma
 advance.
 """
 
-from __future__ import annotations
-
 from itertools import combinations
 from typing import TYPE_CHECKING
 

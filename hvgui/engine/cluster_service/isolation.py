@@ -13,8 +13,6 @@ isolated node still has are turned off at that moment, so that no VM runs twice.
 its own. The isolation lasts until the longest one is over.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ A node joins a running cluster if it can communicate with all active nodes. If n
 it together as soon as they have quorum and the latest configuration. Until then they wait, and an event says for what.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

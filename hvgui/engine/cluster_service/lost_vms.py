@@ -4,8 +4,6 @@ A node without power loses everything. One whose Cluster service has stopped onl
 (`clustered_only`). `failover` then restarts the VMs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 

@@ -15,8 +15,6 @@ a Cluster service crashes              the same, without any delay; see `procedu
 A node that has power but is outside the cluster is in `NodeState.ISOLATED` on every release, and tries `joining`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 

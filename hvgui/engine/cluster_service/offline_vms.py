@@ -3,8 +3,6 @@
 They have no memory to copy and need none on the other node, so they change their owner at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ They in turn join `world.failed_vms`, and start again as soon as a node can host
 priority.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

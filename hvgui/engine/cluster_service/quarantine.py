@@ -4,8 +4,6 @@ As soon as it can communicate with them again, it live migrates its running VMs 
 stops. The service restarts automatically when the period is over, or when a user clears the quarantine.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

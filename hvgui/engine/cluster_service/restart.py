@@ -15,8 +15,6 @@ space once it needs them. The VM is then failed or saved as before, and `failove
 old node or to a link doesn't affect it. A VM that is turned off while it boots stays off.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

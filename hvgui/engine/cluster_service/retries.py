@@ -3,8 +3,6 @@
 A VM's record lists the times of its failovers. Each of them is taken out again when the period has passed.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

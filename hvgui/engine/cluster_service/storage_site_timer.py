@@ -3,8 +3,6 @@
 The VM's record has the time, in `follows_storage_ns`. `automation.automatic_moves` handles the timer and migrates it.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

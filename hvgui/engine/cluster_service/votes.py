@@ -4,8 +4,6 @@ With dynamic quorum, the nodes that have quorum take away the votes of those tha
 survive one failure after another. A dynamic witness loses its vote in the same way while no node can access it.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

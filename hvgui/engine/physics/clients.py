@@ -10,8 +10,6 @@ blackout and 6 to 75 ms more. TCP gives up after its time-out (about 20 s), the 
 cluster after about 5 s: both values come from the profile.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 from math import inf

@@ -17,8 +17,6 @@ Time here is always *work seconds*: the integral of delivered over usual process
 of CPU time dirties fewer pages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import msgspec

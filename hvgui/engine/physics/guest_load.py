@@ -8,8 +8,6 @@ reserve. What is left is shared by relative weight, as memory is (see `balloon.w
 in proportion to demand. Limits cap the demand.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from itertools import pairwise

@@ -13,8 +13,6 @@ We found no published queue depth of Hyper-V. `tests/engine/storage/test_latency
 measurements under Linux, of which it only gets the order of magnitude.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from hvgui.cluster.rules.storage.storage_access import COPIED_BYTES

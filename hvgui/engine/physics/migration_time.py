@@ -11,8 +11,6 @@ rates are those of the storage path, which others may use at the same time; so t
 fixed parts from here and lets flows decide the rest, and `blackout_seconds` is for an unshared path.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

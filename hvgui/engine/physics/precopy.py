@@ -48,8 +48,6 @@ Near the limit, the result depends on where the cyclic writer is when the sender
 therefore an input, and a forecast tries several.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Sequence

@@ -8,8 +8,6 @@ finaliser of SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom nu
 The seed that these functions get is `World.random_key`, never the user's own number; `key_of_seed` says why.
 """
 
-from __future__ import annotations
-
 import enum
 import functools
 import threading

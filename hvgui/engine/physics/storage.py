@@ -12,8 +12,6 @@ file. Of N blocks n writes leave N exp(-n / N) untouched: the chance that one st
 makes it larger than the hot part.
 """
 
-from __future__ import annotations
-
 from functools import cached_property
 
 import msgspec

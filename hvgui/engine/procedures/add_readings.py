@@ -1,7 +1,5 @@
 """Adds readings of the real cluster (its use at earlier dates) to those that the lab has."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.names import plural

@@ -1,7 +1,5 @@
 """Carries out every request that cancels a task, by asking the task's procedure to cancel itself."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.ids import TaskId

@@ -1,7 +1,5 @@
 """Begins to carry out a request: finds its handler, which has registered itself with `@handles`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.ids import TaskId

@@ -16,8 +16,6 @@ A saved state may come from an untrusted file. Data that passes these checks can
 message before any object is built from it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from collections.abc import Set as AbstractSet

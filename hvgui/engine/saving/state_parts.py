@@ -3,8 +3,6 @@
 Joined, the parts are what `saved_world.snapshot` returns. Each VM, node, task and so on begins a part of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 
 import msgspec

@@ -12,8 +12,6 @@ Begin with `fast_world.py`, which lists the caches, and `quiet_seconds.py`, whic
 speeds up one rule, and its first lines say what it caches and which test compares it with the rule.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from numpy.typing import NDArray

@@ -4,8 +4,6 @@ Caches: nothing of its own.
 Compared with one second after the other in: tests/engine/shortcuts/test_memory_forecast.py.
 """
 
-from __future__ import annotations
-
 from math import ceil, inf
 from typing import NamedTuple
 

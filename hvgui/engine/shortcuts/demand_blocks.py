@@ -7,8 +7,6 @@ Compared with `Guests.wanted_now` in: tests/engine/shortcuts/test_fast_world.py.
 Kept blocks are compared with new ones in: tests/lab/maintenance/test_work_of_a_plan.py.
 """
 
-from __future__ import annotations
-
 from copy import copy
 from dataclasses import dataclass
 from functools import cached_property, lru_cache

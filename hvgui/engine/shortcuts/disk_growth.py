@@ -4,8 +4,6 @@ Caches: the growth that `next_due` has calculated, until `skip_to` books it a mo
 Compared with `storage.growth.tick` in: tests/engine/shortcuts/test_quiet_seconds.py.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple

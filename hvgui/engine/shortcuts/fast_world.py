@@ -1,7 +1,5 @@
 """A world with all shortcuts. `new_world` and `restore` return one, unless they are told not to."""
 
-from __future__ import annotations
-
 from typing import Any, Self
 
 from msgspec.structs import asdict

@@ -4,8 +4,6 @@ A refusal is forgotten when the VM, a node, a network, a switch or what is known
 `tests/engine/shortcuts/test_lasting_refusals.py` compares drains with and without this.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster, remembered_until

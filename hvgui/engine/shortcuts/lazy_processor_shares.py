@@ -9,8 +9,6 @@ terms that it began with. While guests boot, no terms are kept, because a boot's
 Compared with `Guests` in: tests/engine/shortcuts/test_fast_world.py.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple, Self
 
 import numpy as np

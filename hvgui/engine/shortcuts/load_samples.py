@@ -5,8 +5,6 @@ Stale when: `basis_of` gives another value.
 Compared with `load_balancing.tick` in: tests/engine/shortcuts/test_quiet_seconds.py.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np

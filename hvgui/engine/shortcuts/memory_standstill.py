@@ -7,8 +7,6 @@ Stale when: any of those inputs differs. They are compared as a whole.
 Compared with `dynamic_memory.tick` in: tests/engine/shortcuts/test_memory_standstill.py.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -8,8 +8,6 @@ Caches: nothing of its own.
 Compared with a world that calculates every second in: tests/engine/shortcuts/test_quiet_seconds.py.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 from operator import attrgetter

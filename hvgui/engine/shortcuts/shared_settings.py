@@ -4,8 +4,6 @@ Caches: nothing. A shared column is read-only, so a table has to call `own_colum
 Compared with plain copies in: tests/engine/shortcuts/test_fast_world.py.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from copy import copy
 

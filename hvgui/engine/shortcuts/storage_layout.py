@@ -6,8 +6,6 @@ where the traffic goes, so the changed disks are compared first.
 Compared with `LayoutReader` in: tests/engine/shortcuts/test_fast_world.py.
 """
 
-from __future__ import annotations
-
 from copy import copy
 from operator import attrgetter
 

@@ -1,7 +1,5 @@
 """The agenda of planned events, and `@handles`, which registers the handler of a request or a planned event."""
 
-from __future__ import annotations
-
 import enum
 import heapq
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 An event about a volume is always about its LUN too, and the other way around.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 from typing import Any

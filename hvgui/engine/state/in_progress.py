@@ -1,7 +1,5 @@
 """Records of what is in progress besides procedures: video streams, drains, failbacks and shutdowns."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -1,7 +1,5 @@
 """The measurements of load balancing: the last samples of each node, and the moving average of each VM."""
 
-from __future__ import annotations
-
 from copy import copy
 
 import numpy as np

@@ -3,8 +3,6 @@
 `engine/dynamic_memory.py` uses this table each second. All amounts are in bytes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import ClassVar
 

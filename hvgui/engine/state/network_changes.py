@@ -1,7 +1,5 @@
 """Notes in each event which VMs have lost their network or have it back, so that incidents can tell for how long."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

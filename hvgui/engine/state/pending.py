@@ -4,8 +4,6 @@ A handler only says what has happened. After it, `run` works out the consequence
 that has happened: a SAN that fails under 8,000 VMs causes one examination, not 8,000.
 """
 
-from __future__ import annotations
-
 from copy import copy
 
 import msgspec

@@ -1,7 +1,5 @@
 """The base of all procedures: work that takes time, which timers, transfers and failures move to its next step."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, ClassVar
 
 import msgspec

@@ -4,8 +4,6 @@ A stream's flow never ends. It asks for all it can get while the player's buffer
 full. Its agenda entry is the player's next *edge*: the moment when the buffer is empty, full, or sufficient to resume.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

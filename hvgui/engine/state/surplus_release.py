@@ -4,8 +4,6 @@ The memory is taken in an instant, because such a job reserves it when it begins
 need minutes. Starts and failovers don't come here: they wait for their memory in `dynamic_memory`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The base of the tables that let numpy calculate one second for thousands of VMs at once."""
 
-from __future__ import annotations
-
 from copy import copy
 from typing import ClassVar, Self
 

@@ -4,8 +4,6 @@ A thin volume also takes its space from the pool. A running VM may have a memory
 its state, and which grows and shrinks with its memory.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

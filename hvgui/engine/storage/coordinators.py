@@ -13,8 +13,6 @@ unavailable until one can. A LUN whose new owner fails or loses its path stays w
 A volume only goes offline or into maintenance once its VMs are saved. If one can't be, an event names it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Names the devices on the routes of tasks, and reads how busy they are. No speed or duration depends on it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import inf
 from typing import TYPE_CHECKING

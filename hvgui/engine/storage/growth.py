@@ -4,8 +4,6 @@ A file never grows larger than its disk. A nearly full volume causes a warning. 
 grow on it are paused (see `lost_access`), so that no write is lost.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -19,8 +19,6 @@ An offline volume isn't written, so it misses nothing, and is back as soon as en
 `pool_repair` copies what the other volumes have missed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -12,8 +12,6 @@ grows ever more slowly: after writes to W bytes of regions, H (1 - exp(-W / H)) 
 data, such as a new disk, fills its regions and counts once.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable

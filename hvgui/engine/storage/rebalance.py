@@ -4,8 +4,6 @@ It begins 15 minutes after the last drive was added, and has a low priority (Mic
 Storage Spaces Direct"). In hvgui it waits while a volume isn't healthy, so it never competes with a repair.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

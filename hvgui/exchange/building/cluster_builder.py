@@ -8,8 +8,6 @@ A Hyper-V host's pool of MAC addresses is 00-15-5D, the last two octets of its o
 the hosts' pools are used up.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from random import Random

@@ -1,7 +1,5 @@
 """Sizes for a planned lab that nobody has chosen: enough memory, processors and space for its VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ Nodes are made large enough to hold all VMs with one node down (N + 1), each VM 
 left, and Cluster Shared Volumes, their coordinators and the MAC addresses are spread evenly.
 """
 
-from __future__ import annotations
-
 import heapq
 from random import Random
 

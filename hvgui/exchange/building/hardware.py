@@ -1,7 +1,5 @@
 """Server hardware: processor models with their features, and memory sizes."""
 
-from __future__ import annotations
-
 import re
 
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor

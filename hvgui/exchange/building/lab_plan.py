@@ -1,7 +1,5 @@
 """The plan of a new lab, as Create lab and `hvgui new` ask for it, and the command line that creates it."""
 
-from __future__ import annotations
-
 import enum
 import shlex
 from collections.abc import Iterator

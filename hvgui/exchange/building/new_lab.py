@@ -1,7 +1,5 @@
 """Creates the cluster of a new lab: checks its plan, places its VMs and builds its records."""
 
-from __future__ import annotations
-
 import heapq
 import ipaddress
 import re

@@ -1,7 +1,5 @@
 """A made-up year of performance history for a sample, so that Capacity has something to extrapolate."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import date, timedelta
 from random import Random

@@ -5,8 +5,6 @@ The demand counts as memory in use, and a small part of it as the hot working se
 beyond the demand is cold, and a part of it is still zero.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemoryRegion, WritePattern

@@ -1,7 +1,5 @@
 """The file of addresses: one on each line, and comments after `#`. They hold secrets, so no error quotes one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.exchange.files.atomic_write import write_text_atomically

@@ -1,7 +1,5 @@
 """What is sent to an address."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """Checks addresses, and delivers messages to them. This is the only module that imports Apprise."""
 
-from __future__ import annotations
-
 import hashlib
 import logging
 import re

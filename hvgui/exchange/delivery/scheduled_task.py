@@ -1,7 +1,5 @@
 """The PowerShell that has Task Scheduler send a report every day. It asks for the account's password itself."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 from datetime import time

@@ -1,7 +1,5 @@
 """The configuration files of an exported VM: Hyper-V's XML, with hvgui's complete record of the VM inside."""
 
-from __future__ import annotations
-
 import json
 import uuid
 from xml.etree import ElementTree

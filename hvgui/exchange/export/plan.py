@@ -6,8 +6,6 @@ is derived from the disk's mark (`content_mark`), so a copy's file has the same 
 original.
 """
 
-from __future__ import annotations
-
 import hashlib
 import math
 import re

@@ -5,8 +5,6 @@ was therefore left by a killed export. The next export to the same place removes
 finished export.
 """
 
-from __future__ import annotations
-
 import re
 import secrets
 import shutil

@@ -3,8 +3,6 @@
 `ReplaceFileW` would keep the list, too, but it renames twice, and a kill in between leaves no file under the name.
 """
 
-from __future__ import annotations
-
 import contextlib
 import struct
 import sys

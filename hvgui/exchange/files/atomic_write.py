@@ -9,8 +9,6 @@ On macOS, `fsync` hands the data to the drive, which may keep it in its cache fo
 to write it, too. File systems that don't support `F_FULLFSYNC` (most network drives) get the plain `fsync`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Who may read a file that is written from a cluster: a lab, a report, a runbook, a table, a picture or an export."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.files.permissions import Privacy

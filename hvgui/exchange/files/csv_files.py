@@ -8,8 +8,6 @@ in a lab come from untrusted inventories. Such text gets a leading apostrophe, w
 order mark, spreadsheets assume the wrong encoding.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """Keeps the DLLs of the installed hvgui away from the programs of Windows that it starts."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import sys

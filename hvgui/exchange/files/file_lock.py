@@ -5,8 +5,6 @@ drops every `fcntl` lock that the process has on it, SQLite's own included. file
 behind, create its folder, and ignore a release from another thread.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

@@ -1,7 +1,5 @@
 """Tells a missing file from one that can't be looked at, in the same way on every Python."""
 
-from __future__ import annotations
-
 import errno
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Finds out whether another program has locked a file, as Hyper-V and QEMU do with the disks of a running VM."""
 
-from __future__ import annotations
-
 import errno
 import os
 import sys

@@ -1,7 +1,5 @@
 """Who may use a file: passes that on to the file's replacement, and keeps a new file from other users."""
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import os

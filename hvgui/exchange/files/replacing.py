@@ -3,8 +3,6 @@
 A caller says which file it means to replace, with a `Replaceable`. No caller can have a write-protected one replaced.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -4,8 +4,6 @@ On Linux and macOS, any file can have holes. On Windows, a file must be marked a
 writes zeros even then. FAT and exFAT have no holes at all.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

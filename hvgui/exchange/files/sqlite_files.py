@@ -1,7 +1,5 @@
 """Helpers with which labs and recordings open their SQLite files safely."""
 
-from __future__ import annotations
-
 import os
 import sqlite3
 from pathlib import Path, PurePath, PureWindowsPath

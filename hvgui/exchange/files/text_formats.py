@@ -1,7 +1,5 @@
 """Tells text formats apart whose commas make them look like CSV: JSON with comments, settings and scripts."""
 
-from __future__ import annotations
-
 import re
 
 _LEADING_COMMENTS = re.compile(r"(?:\s+|(?://|#)[^\n]*|/\*.*?\*/)*", re.DOTALL)

@@ -1,7 +1,5 @@
 """What is assumed about an imported VM: its guest operating system, its workload and where its disks attach."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 

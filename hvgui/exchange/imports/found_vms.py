@@ -1,7 +1,5 @@
 """The VMs that an import found, and the checks of their values."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

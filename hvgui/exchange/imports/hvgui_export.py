@@ -1,7 +1,5 @@
 """Reads a VM that hvgui exported, and compares it with the Hyper-V configuration and the files beside it."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from xml.etree.ElementTree import Element

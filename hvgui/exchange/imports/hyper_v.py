@@ -7,8 +7,6 @@ The structure of a configuration is that of `export.configuration`. These files 
 it is assumed.
 """
 
-from __future__ import annotations
-
 import re
 import uuid
 from collections.abc import Iterator

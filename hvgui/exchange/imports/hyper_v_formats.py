@@ -19,8 +19,6 @@ available for testing, so missing values are assumed and reported.
 structure of older configurations. `Get-VM` returns the same object.
 """
 
-from __future__ import annotations
-
 import re
 import struct
 import zlib

@@ -1,7 +1,5 @@
 """Reads KVM and Xen VMs from libvirt's domain XML and from the resource list of Proxmox VE."""
 
-from __future__ import annotations
-
 import re
 import uuid
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Disks in other formats aren't read. Their sizes come from the OVF file.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import uuid

@@ -1,7 +1,5 @@
 """Turns a found VM and the user's choices into an import request, or into a numbered series of them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path, PureWindowsPath

@@ -1,7 +1,5 @@
 """Scans a folder or file for VMs to import and reports their problems, without writing anything."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Why this computer doesn't get into a cluster. Collecting, following and checking all use these sentences."""
 
-from __future__ import annotations
-
 import contextlib
 import getpass
 import os

@@ -10,8 +10,6 @@ The parts of this module are: the walk through the inventory, the generator of n
 for each kind of text, and the tables that give each property its rule. A property without a rule is left out.
 """
 
-from __future__ import annotations
-
 import re
 import uuid
 from collections import Counter

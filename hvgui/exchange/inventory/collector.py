@@ -1,7 +1,5 @@
 """Runs the PowerShell collector on a real cluster, with progress, cancellation and error messages."""
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import os

@@ -1,7 +1,5 @@
 """The extent of a partial reading: which parts of the cluster the collector was asked for."""
 
-from __future__ import annotations
-
 import msgspec
 
 

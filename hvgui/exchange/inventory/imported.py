@@ -1,7 +1,5 @@
 """The result of importing a cluster. It stands apart from `reading`, because opening a sample needs no reader."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 import msgspec

@@ -3,8 +3,6 @@
 Windows is asked directly, because rules for detecting intruders look for a program that lists the groups of an account.
 """
 
-from __future__ import annotations
-
 import ctypes
 import struct
 from typing import Any

@@ -5,8 +5,6 @@ reads, needs nothing that constrained language forbids, and prints names that no
 other program; hvgui's rights come from `own_rights.py`.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterator, Sequence

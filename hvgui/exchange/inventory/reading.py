@@ -5,8 +5,6 @@ can't be read at all raises InventoryError with a one-sentence message. There is
 contains.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from math import inf

@@ -4,8 +4,6 @@ Used by trainers who hand out a cluster as if it were real, and by the import te
 contain (memory regions, clients, SAN speed) aren't written. Of the loads, only the averages of CPU and memory are.
 """
 
-from __future__ import annotations
-
 import uuid
 from bisect import bisect_left
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 It writes a new file row by row, so that nothing of the original is carried over unseen. Times, states and loads stay.
 """
 
-from __future__ import annotations
-
 import contextlib
 import enum
 import hashlib

@@ -4,8 +4,6 @@ A recording has its own clock, which never goes back, so the difference of two m
 computer's clock until that is set. The history has each such change, and each change of the cluster's offset from UTC.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime, timedelta, timezone

@@ -5,8 +5,6 @@ Age is counted in recorded time, because a long pause can't be told from a clock
 that of a daily report, stands for the day after it.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Sequence
 from itertools import pairwise

@@ -8,8 +8,6 @@ readings between repeat them. They are stored at once when its state or owner ch
 and in every reading while a job works on it. Totals and averages are made before that, from every reading.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Sequence
 

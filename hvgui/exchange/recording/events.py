@@ -4,8 +4,6 @@ A recording keeps these beside the readings. They hold codes, IDs and names, whi
 leaves out their sentences.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

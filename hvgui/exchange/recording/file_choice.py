@@ -1,7 +1,5 @@
 """Chooses the file for a cluster's recording, so that two clusters with the same name never share one."""
 
-from __future__ import annotations
-
 import glob
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The loads of a recording over time, as columns for graphs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter

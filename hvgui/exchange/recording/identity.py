@@ -1,7 +1,5 @@
 """Distinguishes clusters that have the same name, by the IDs and names in their full readings."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.exchange.inventory.sections.standalone import STANDALONE

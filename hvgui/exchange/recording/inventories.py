@@ -4,8 +4,6 @@ Both are cut into pieces at marks in their content, so that a VM that has moved 
 series of the performance history that has gone on by an hour, is found again.
 """
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 from collections import Counter

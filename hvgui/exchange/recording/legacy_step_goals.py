@@ -3,8 +3,6 @@
 A step that an earlier hvgui has left open can then be settled by its facts, like any other.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -7,8 +7,6 @@ Moments are milliseconds since 1970 by the source's clock, and in the session by
 VMs go by their ID in lower case, and nodes by their name without a domain, as the cluster spells it.
 """
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

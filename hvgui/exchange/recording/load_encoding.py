@@ -1,7 +1,5 @@
 """Rounds loads and lays them out so that they compress well. Zero and NaN stay what they are."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -4,8 +4,6 @@ A report holds its lock from start to end. Any other writer takes it for a momen
 report that finds no writer stays the only one, and the window and `hvgui follow` can tell that they only have to wait.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -5,8 +5,6 @@ Windows itself keeps such a history only with Storage Spaces Direct.
 The series have the names and units of Windows' performance history, so that an import reads both in the same way.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 

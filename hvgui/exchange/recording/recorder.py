@@ -1,7 +1,5 @@
 """Writes a recording. What `add` was given is on the disk when it returns, unless `why_not_recording` says why not."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import sqlite3

@@ -25,8 +25,6 @@ A week is kept in detail and a year condensed, within a limit of size (`condensi
 and `recorder.py` writes it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import zlib
 from collections.abc import Iterable, Iterator, Sequence

@@ -4,8 +4,6 @@ Those are the bases of other rows, and the first rows of each table: SQLite move
 file when it's full, so a file that is cut off would lack its beginning. Spares are only appended, and never move.
 """
 
-from __future__ import annotations
-
 import sqlite3
 
 from hvgui.exchange.recording.rows import MIN_LOCAL_BYTES, PAGE_BYTES, Row, RowKind, insert, unsealed

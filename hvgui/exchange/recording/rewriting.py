@@ -3,8 +3,6 @@
 Rows of earlier versions are copied as they are, because each is converted when it's read.
 """
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

@@ -1,7 +1,5 @@
 """Reads the rows of a recording. At the first sign of damage, it switches to a salvaged copy of the intact rows."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ It uses SQLite's rollback journal and no write-ahead log. Between two commits, t
 it can be copied while it's recorded, and it works on network drives and read-only media.
 """
 
-from __future__ import annotations
-
 import enum
 import sqlite3
 import struct

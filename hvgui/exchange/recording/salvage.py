@@ -4,8 +4,6 @@ SQLite gives up on everything below a damaged page, and on the whole of a file t
 page by itself, as "Database File Format" on sqlite.org describes it. A row's checksum tells whether it was read right.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sqlite3

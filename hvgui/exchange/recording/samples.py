@@ -1,7 +1,5 @@
 """The loads of one reading or of a span of time, and how they are averaged and stored."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 import msgspec

@@ -1,7 +1,5 @@
 """The interface of a source of readings, and its messages. It's a real cluster's PowerShell or the practice cluster."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 from typing import Protocol, runtime_checkable

@@ -4,8 +4,6 @@ Most readings have none, so a year of changes is small. They are kept after the 
 reconstruct every incident.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.nodes import NodeState

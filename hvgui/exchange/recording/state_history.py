@@ -4,8 +4,6 @@ A file may have none, or have lost some to damage. The events then say which few
 readings have been dropped too, the events are applied to the one reading of each day.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from heapq import merge

@@ -1,7 +1,5 @@
 """A clock for readings that goes on evenly when somebody sets the computer's clock."""
 
-from __future__ import annotations
-
 import sys
 import threading
 import time

@@ -1,7 +1,5 @@
 """What a recording keeps of the steps that were carried out on its cluster: who sent what, and how it ended."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Mapping
 

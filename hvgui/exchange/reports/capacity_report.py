@@ -1,7 +1,5 @@
 """The report on capacity: one page for a budget request, with the answer, a chart of each resource and the options."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, timedelta
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 The window paints these marks with Qt and a report writes them as SVG, so neither decides anything.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Callable, Iterator, Sequence
 from typing import Literal, NamedTuple

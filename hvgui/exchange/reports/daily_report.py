@@ -1,7 +1,5 @@
 """The daily report: one page whose first line is the answer. `lab/daily` fills it, and here it becomes text or HTML."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

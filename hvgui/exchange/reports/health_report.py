@@ -1,7 +1,5 @@
 """The Health report: one dated HTML file with the answer, the findings, what changed and what it all rests on."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, datetime

@@ -1,7 +1,5 @@
 """Lays out the rows of an incident on a time axis, for the window and for the report."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

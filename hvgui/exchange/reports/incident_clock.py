@@ -1,7 +1,5 @@
 """Formats the times of incidents in the cluster's local time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from typing import NamedTuple

@@ -1,11 +1,8 @@
 """The HTML report of what happened, for a ticket: each incident with its chart, all of its VMs, and its evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hvgui import __version__
 from hvgui.cluster.results.evidence_text import (
     blind_spot_sentences,
     evidence_label,
@@ -39,6 +36,7 @@ from hvgui.exchange.reports.incident_chart import (
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_rows import by_priority, incident_rows
 from hvgui.exchange.reports.rendering import render
+from hvgui.version import __version__
 
 _ROOM = ChartRoom(SVG_WIDTH, text_width, SVG_LINE_PIXELS)
 _UNKNOWN = "Unknown"

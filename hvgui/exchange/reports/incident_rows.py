@@ -1,7 +1,5 @@
 """Selects the rows of an incident's chart: first what failed, and then the VMs by priority, similar ones in groups."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

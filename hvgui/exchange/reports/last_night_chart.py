@@ -1,7 +1,5 @@
 """Lays out a real patch night and its forecast as one chart: two bars for each node, on one axis of elapsed time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.records.past_nights import NightStep, PastStep

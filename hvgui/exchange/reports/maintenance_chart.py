@@ -1,7 +1,5 @@
 """Lays out the chart of a maintenance night as boxes, lines and captions, in pixels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise

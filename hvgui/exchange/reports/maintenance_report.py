@@ -1,12 +1,9 @@
 """The HTML report of a maintenance plan, to attach to a change request."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from hvgui import __version__
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.balancing import BalancerMode
@@ -50,6 +47,7 @@ from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight, StepResu
 from hvgui.requests.checks.nodes.maintenance_checks import held_by_isos
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
+from hvgui.version import __version__
 
 Cells = Sequence[str]
 

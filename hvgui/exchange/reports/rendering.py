@@ -1,7 +1,5 @@
 """Fills the Jinja2 templates in `resources/reports`. Every value is escaped, so names stay text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cache
 from itertools import chain

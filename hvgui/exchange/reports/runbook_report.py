@@ -1,7 +1,5 @@
 """The HTML report of a runbook: its plan, duration, effect on clients, risks and final state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 

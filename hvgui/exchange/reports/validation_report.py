@@ -1,7 +1,5 @@
 """The HTML report of a cluster validation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """Lays out the chart of a watched night: what was measured and what is forecast, above what was planned."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.records.past_nights import NightStep

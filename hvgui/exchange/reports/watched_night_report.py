@@ -1,7 +1,5 @@
 """The report of a plan whose night was watched: what was planned, what happened, and who confirmed what."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

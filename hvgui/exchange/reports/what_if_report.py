@@ -1,7 +1,5 @@
 """The HTML report of a what-if analysis: the verdict, a matrix of node pairs and a table of all trials."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import islice

@@ -3,8 +3,6 @@
 A command counts as a change unless it's known to only read, so a new one is listed without being entered here.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -4,8 +4,6 @@ The block has the functions that its guards need, and its variables and function
 it lists the commands that change something.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Sentences about a runbook's interruptions, manual work and dependencies, for its list, its script and the window."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.values.names import list_names

@@ -1,7 +1,5 @@
 """Writes a runbook as a PowerShell script."""
 
-from __future__ import annotations
-
 import functools
 import math
 import re

@@ -1,7 +1,5 @@
 """Has a script time the commands that write disks, and reads those times from its transcript or its output."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

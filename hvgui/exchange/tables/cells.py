@@ -4,8 +4,6 @@ Few tables state the unit of a size. A unit in a cell or heading is used if ther
 the column's values, since VMs don't have 4,096 GB of memory each.
 """
 
-from __future__ import annotations
-
 import math
 import re
 import statistics

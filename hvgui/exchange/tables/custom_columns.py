@@ -1,7 +1,5 @@
 """Asks about the annotations in RVTools' vInfo and the columns that people have added to it, as for any other table."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.values.units import MIB

@@ -4,8 +4,6 @@
 the disks of one VM, and one row can stand for several VMs.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property

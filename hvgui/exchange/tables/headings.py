@@ -5,8 +5,6 @@ come first; the others are recognized by their form. No verdict depends on these
 asks about what they leave out.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 import unicodedata

@@ -1,7 +1,5 @@
 """Try it as a cluster: the VMs of a standalone host on two servers like it, built like a cluster sized for a table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import msgspec

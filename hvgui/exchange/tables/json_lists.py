@@ -1,7 +1,5 @@
 """Finds the lists of VMs in a JSON file, at any depth, and makes a row of each object and a column of each field."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path

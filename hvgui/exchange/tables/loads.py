@@ -4,8 +4,6 @@ Live Optics has an average and a peak for each. Azure Migrate has one value, whi
 Get-VM isn't read: it is one instant, and a share of the host.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import NamedTuple

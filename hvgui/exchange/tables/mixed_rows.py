@@ -1,7 +1,5 @@
 """Finds the VMs in a list that also has rows for other things, such as disks, adapters and hosts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

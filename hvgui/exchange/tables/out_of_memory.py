@@ -4,8 +4,6 @@ The library that reads workbooks ends the whole process if it can't get memory. 
 estimated, and requested from the system for a moment, before the library sees the sheet.
 """
 
-from __future__ import annotations
-
 import mmap
 import re
 import sys

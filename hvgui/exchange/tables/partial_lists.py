@@ -1,7 +1,5 @@
 """Signs that a file has only some of the VMs: it is one page of several, or it states a larger number."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

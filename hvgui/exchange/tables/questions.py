@@ -4,8 +4,6 @@ A guess never leads to a silent "yes". Wherever another reading could make the V
 with its guess and asks a question that names the verdicts that it `decides`. These stay unknown until it's answered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace

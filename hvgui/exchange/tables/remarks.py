@@ -3,8 +3,6 @@
 The form of a number decides, so that any language works. Known words only rule numbers out, or tell memory from disks.
 """
 
-from __future__ import annotations
-
 import re
 
 import msgspec

@@ -1,7 +1,5 @@
 """Signs that the rows of a table aren't single VMs: that they are hosts, sizes on offer, or groups of VMs."""
 
-from __future__ import annotations
-
 import re
 import statistics
 from collections.abc import Sequence

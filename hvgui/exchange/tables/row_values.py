@@ -3,8 +3,6 @@
 `cells` reads the columns that are selected, and `unused_columns` finds those that count as well.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 import re

@@ -5,8 +5,6 @@ With `-DBColumnNames`, headings begin with the name of their sheet. Nutanix Coll
 vInfo is required. VMs are matched between sheets by their ids, or else by their names.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 

@@ -4,8 +4,6 @@ A VM in several lists counts once, with the larger values. Sheets with loads or 
 a sheet has numbers and it isn't clear what they are, a question asks whether it lists further VMs.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import islice

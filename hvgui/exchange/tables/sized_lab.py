@@ -1,7 +1,5 @@
 """Builds the cluster of a sizing plan, so that it can be opened as a lab, and lists what was assumed for it."""
 
-from __future__ import annotations
-
 import heapq
 import re
 import uuid

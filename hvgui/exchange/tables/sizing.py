@@ -1,7 +1,5 @@
 """Sizing: whether listed VMs fit on a planned cluster with N-1 capacity, and how many nodes that takes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """The plan of a sizing: which listed VMs move, the nodes and the pool that they move to, and whether that is valid."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import msgspec

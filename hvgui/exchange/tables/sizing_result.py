@@ -1,7 +1,5 @@
 """The result of a sizing, with its verdicts on N-1 capacity and on the storage."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import Literal

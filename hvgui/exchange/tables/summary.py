@@ -1,7 +1,5 @@
 """The totals and the largest VMs of a list, which let its owner see at once whether it was misread."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """A table with its headings and rows, and the VMs, hosts and datastores that it lists."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence

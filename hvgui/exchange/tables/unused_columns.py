@@ -4,8 +4,6 @@ A column with numbers is passed over only if its values can't matter or its head
 So a heading that isn't known here, in whatever language, leads to a question and not to a wrong "yes".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Checks every structure of a VHD or VHDX file and lists all damage."""
 
-from __future__ import annotations
-
 import os
 import uuid
 from collections.abc import Iterator

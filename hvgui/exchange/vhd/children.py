@@ -3,8 +3,6 @@
 A parent doesn't record its children, so only those in its own folder can be found.
 """
 
-from __future__ import annotations
-
 import subprocess
 import uuid
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Keeps a disk that another program uses from being edited. Its later writes would go to a file that is gone."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.exchange.files.foreign_locks import is_locked

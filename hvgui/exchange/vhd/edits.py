@@ -4,8 +4,6 @@ Each operation writes a new file that replaces the old one at the end, so an int
 Where the content changes, the old file is kept for children that can't be found.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

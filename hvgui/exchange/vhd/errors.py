@@ -1,7 +1,5 @@
 """The errors of virtual hard disks."""
 
-from __future__ import annotations
-
 
 class VhdError(Exception):
     """Raised if a file isn't a valid virtual hard disk or an operation isn't possible. The message is one sentence."""

@@ -1,7 +1,5 @@
 """Keeps a disk's old file when its content changes, because differencing disks anywhere may still need it."""
 
-from __future__ import annotations
-
 import glob
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Writes a disk again, with everything that an edit doesn't name: its metadata, its parent, and its lack of holes."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The VHD format: footer, header of sparse disks, and parent locators. All numbers are big-endian."""
 
-from __future__ import annotations
-
 import enum
 import os
 import struct

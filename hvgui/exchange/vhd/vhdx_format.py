@@ -1,7 +1,5 @@
 """The VHDX format: headers, region table, metadata, block table and log. All numbers are little-endian."""
 
-from __future__ import annotations
-
 import struct
 import uuid
 from collections.abc import Callable, Mapping

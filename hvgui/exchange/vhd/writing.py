@@ -1,7 +1,5 @@
 """Creates fixed, dynamic and differencing disks as VHD or VHDX, completely or not at all."""
 
-from __future__ import annotations
-
 import enum
 import shutil
 import sys

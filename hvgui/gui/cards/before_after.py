@@ -1,7 +1,5 @@
 """Shows the nodes before and after something that hasn't happened, such as a plan or a failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, partial

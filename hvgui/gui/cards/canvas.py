@@ -1,7 +1,5 @@
 """Shows a picture of cards and animates its changes. It takes no input: see `view`."""
 
-from __future__ import annotations
-
 import time
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The colors and fonts of cards, and how their boxes and texts are drawn."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QRectF, Qt
 from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen
 

@@ -1,7 +1,5 @@
 """Describes the objects in a picture of the lab, for tooltips and screen readers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Moves the dots of a picture, but only while the lab's clock runs and somebody can see them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject

@@ -1,7 +1,5 @@
 """A small graph on a card: a title, the latest value, and a line. It's painted without pyqtgraph."""
 
-from __future__ import annotations
-
 import math
 from itertools import groupby
 

@@ -1,7 +1,5 @@
 """The little screen of a guest, which shows its state: off, starting or running."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt

@@ -1,7 +1,5 @@
 """Keeps the color of a failure's forecast on the tiles of its VMs, whichever states they pass through."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.results.harm import NO_HARM, Harm

@@ -1,7 +1,5 @@
 """The picture of a job that concerns whole nodes: the cluster as it is now, with what the job will change."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 If there is no room for all names, the foremost VMs keep theirs. The rest are counted by what becomes of them.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Describes the open lab as a picture of cards."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Mapping
 from functools import partial

@@ -5,8 +5,6 @@ On a large card, a tile's area grows with its memory. On a small card, tiles are
 distance is the *pitch*. Lengths are in pixels, and `line` is the height of a line of text. Begin with `lay_out`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from functools import lru_cache

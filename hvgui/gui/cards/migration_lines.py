@@ -1,7 +1,5 @@
 """The lines between cards that stand for migrations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

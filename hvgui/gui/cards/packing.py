@@ -5,8 +5,6 @@ high and each tile as wide as its name. Only a tile that needs it for its name i
 A small card has a grid of equal squares. Both remember their order, and start the next packing from it.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from copy import copy

@@ -1,7 +1,5 @@
 """The base of all painted pictures: handles mouse, keyboard, selection and screen readers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Paints cards with their tiles, and volumes. `routes` paints the migrations between them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from PySide6.QtCore import QLineF, QPointF, QRectF, Qt

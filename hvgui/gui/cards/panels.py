@@ -1,7 +1,5 @@
 """The panels and bars of pages. They take the scheme's colors when they are painted."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget

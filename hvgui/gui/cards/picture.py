@@ -1,7 +1,5 @@
 """Describes a cluster as plain values for drawing: cards, tiles, volumes and migrations."""
 
-from __future__ import annotations
-
 import enum
 
 import msgspec

@@ -1,7 +1,5 @@
 """Draws the sockets, cores and threads of a server. All used ones look alike, because single cores aren't simulated."""
 
-from __future__ import annotations
-
 import math
 from functools import lru_cache
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds a way between the cards for the line of each migration, and paints it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 from typing import Any

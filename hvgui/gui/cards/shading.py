@@ -1,7 +1,5 @@
 """How the load of a VM and the fullness of a volume become their colors on cards."""
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Finds the kinds of trouble that tiles show, for their legend."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.results.rating import Rating

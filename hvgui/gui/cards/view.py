@@ -5,8 +5,6 @@ interfaces do the work. There are widgets only while a screen reader is active. 
 the focused one has a widget.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from PySide6.QtCore import QEvent, QObject, QPoint, QPointF, QRect, QRectF, Qt, QTimer, Signal

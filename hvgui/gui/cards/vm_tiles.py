@@ -1,7 +1,5 @@
 """The tiles of each node's VMs. Those that haven't changed are reused, because there may be 8,000."""
 
-from __future__ import annotations
-
 import msgspec
 import numpy as np
 from numpy.typing import NDArray

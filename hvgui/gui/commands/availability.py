@@ -5,8 +5,6 @@ thousands of selected objects, it checks a few immediately and the rest in later
 command keeps its previous state or stays enabled. When it is run, it reports every object that it couldn't act on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Defines commands as data: their title and menu, the objects that they act on, and what they do."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Opens dialogs by name, so that their modules are imported only when they are needed, and builds them in steps."""
 
-from __future__ import annotations
-
 import importlib
 import time
 from collections.abc import Callable, Generator, Iterable, Iterator

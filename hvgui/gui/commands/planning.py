@@ -1,7 +1,5 @@
 """Turns a command and the selected objects into a plan: the requests that can be sent, and those that are refused."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The usual `reason` and `run` functions of commands."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The failures of real steps that are neither fixed nor dismissed, and the steps that are offered for their VMs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.labels import label

@@ -1,7 +1,5 @@
 """The dialogs that narrow the range of a forecast time, by asking for a speed or for the time of an earlier job."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 

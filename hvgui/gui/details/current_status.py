@@ -4,8 +4,6 @@
 then the result of a job. `page_jobs.py` selects the job, whose own answer the line shows.
 """
 
-from __future__ import annotations
-
 from itertools import takewhile
 
 from msgspec.structs import replace

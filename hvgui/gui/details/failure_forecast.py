@@ -1,7 +1,5 @@
 """What the failure of a node would do to it or to one of its VMs, for the status line."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial

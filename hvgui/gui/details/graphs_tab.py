@@ -1,7 +1,5 @@
 """Builds an object's graphs, and imports pyqtgraph, when the Graphs tab is first shown."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from typing import Any

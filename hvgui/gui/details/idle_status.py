@@ -1,7 +1,5 @@
 """What the status line says about an object while nothing is happening to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from itertools import islice
 

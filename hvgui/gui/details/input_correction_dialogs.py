@@ -1,7 +1,5 @@
 """The dialogs in which users correct an estimated or assumed input of a lab, such as the size of a VM."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

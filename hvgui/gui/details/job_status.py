@@ -1,7 +1,5 @@
 """Turns a job's own answer into a status, with its progress and its buttons."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 

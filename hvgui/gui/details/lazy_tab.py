@@ -1,7 +1,5 @@
 """A tab whose contents are built when it is first opened, so that a lab opens without waiting for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtGui import QShowEvent

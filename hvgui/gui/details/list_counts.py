@@ -1,7 +1,5 @@
 """The subtitle of a list, which counts its objects by their state."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 

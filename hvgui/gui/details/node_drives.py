@@ -1,7 +1,5 @@
 """The drives of a node as rows of its properties, each with a mark that leads to the dialog for its space."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import NodeDrive

@@ -1,7 +1,5 @@
 """Lists the tabs of each kind of object in `PAGES`, with the functions that find the rows of its tables."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 import msgspec

@@ -1,7 +1,5 @@
 """What is still broken after an outage, which objects that concerns, and the buttons that repair it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec

@@ -1,7 +1,5 @@
 """Describes an outage for the status line: what has failed, what happens next, and the result."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 import msgspec

@@ -1,7 +1,5 @@
 """The details pane, which shows the tabs of the selected object. `object_tabs.py` says which tabs those are."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The status line for Storage Spaces Direct: a repair in progress, or what the pool lacks and how to fix it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster

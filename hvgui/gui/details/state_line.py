@@ -1,7 +1,5 @@
 """Describes an object in the line below its name: its state, where it is, and what it is."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The contents of the status line below the tabs of a page, and the texts that all statuses share."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The popup with the parts of a status that its line has no room for. It covers the page, so that nothing moves."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import QEvent, QPoint, QRectF, QSize, Qt, Signal

@@ -1,7 +1,5 @@
 """The status line below the tabs of every page: the present state of the page's object, with buttons to fix it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import QEvent, Qt, Signal

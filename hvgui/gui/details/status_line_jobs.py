@@ -1,7 +1,5 @@
 """The jobs that the status line reads. Work without a job gets one, and a job is forecast while it's read."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial

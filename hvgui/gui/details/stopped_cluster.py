@@ -1,7 +1,5 @@
 """Describes a cluster that was shut down on purpose, for the status line."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.details.status import Status, StatusAction, skip_action, span

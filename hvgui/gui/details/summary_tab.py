@@ -1,7 +1,5 @@
 """The Summary or Properties tab: the key values as tiles, and the properties."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

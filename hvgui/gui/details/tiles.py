@@ -1,7 +1,5 @@
 """Tiles with the key values of an object, each with a small graph of the last minute."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The part of a form that takes the times of jobs on storage from the transcripts of runbooks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Marks the properties whose value is the lab's own, because it wasn't read from the real cluster."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.sources import Input

@@ -1,7 +1,5 @@
 """The card on a VM's page with the serious findings of Health about it, each with a link to its advice."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import Signal

@@ -1,7 +1,5 @@
 """Says on which node a VM is and where it's stored, with a link to each."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine, needed_folders

@@ -1,7 +1,5 @@
 """The card on a VM's page with its own outages, each with a link to its incident."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtWidgets import QFrame, QWidget

@@ -1,7 +1,5 @@
 """The answer on a volume or LUN in the status line, with the way to fix it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, rating_of_share
 from hvgui.cluster.values.ids import LunId

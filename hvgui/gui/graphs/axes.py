@@ -1,7 +1,5 @@
 """The axes of graphs: units, ticks, number formats, and the rulers that show them."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Sequence

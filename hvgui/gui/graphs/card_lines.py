@@ -1,7 +1,5 @@
 """Prepares the last minutes of a measurement for the small graph on a card."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from hvgui.cluster.values.units import in_seconds

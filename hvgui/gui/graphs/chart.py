@@ -3,8 +3,6 @@
 Every chart reads out its values, zooms, moves along its time and has its menu. An owner only passes what to draw.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

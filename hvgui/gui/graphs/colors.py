@@ -4,8 +4,6 @@ The hues follow the palette of Okabe and Ito, which is suitable for common forms
 adjusted for a contrast of at least 3:1.
 """
 
-from __future__ import annotations
-
 import enum
 
 from PySide6.QtGui import QColor

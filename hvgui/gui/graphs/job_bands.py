@@ -1,7 +1,5 @@
 """Marks in a graph when jobs ran on a followed cluster, so that their traffic can be told from the usual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.values.units import in_seconds

@@ -1,7 +1,5 @@
 """The graph of a job: the last minutes as solid lines up to "now", and the forecast as dashed ones."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Draws what has happened to a VM into its graphs: a time as a band, a moment as a line. Crowded marks merge."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

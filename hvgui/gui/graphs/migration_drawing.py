@@ -1,7 +1,5 @@
 """What the graphs of migrations share: their data, the areas of passes and blackouts, and the video buffer."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

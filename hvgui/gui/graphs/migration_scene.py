@@ -1,7 +1,5 @@
 """What is known of one VM's migration, and its steps in words."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Menus, Tasks and the status line read the entries long before any job is needed,
 dialog and its words inside small functions. The shell collects the entries, and hands them to each lab's `OpenJobs`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import Enum, auto
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """What a user usually does after a job has succeeded. It's the main button of the job's dialog then."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

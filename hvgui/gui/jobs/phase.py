@@ -1,7 +1,5 @@
 """The phases of a job, and of each of its parts."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """When a job began and ended, beside the moment that is shown."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.units import in_seconds

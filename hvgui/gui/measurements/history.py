@@ -1,7 +1,5 @@
 """The measurements that all graphs draw: the recent ones of `metric_history`, preceded by those of `past_metrics`."""
 
-from __future__ import annotations
-
 import math
 from functools import cache
 from typing import TYPE_CHECKING

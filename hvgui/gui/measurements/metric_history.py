@@ -3,8 +3,6 @@
 Each is kept in three tiers: every sample for minutes, and averages over longer steps for hours.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import deque
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ It is in the same unit as the threshold, whereas data that was sent is counted a
 are exact; the values between them come from the recorded frames.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Reads the measurements from before the window was opened, or from another branch, out of the lab file."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial

@@ -1,7 +1,5 @@
 """Records running migrations, and the buffers and stalls of video streams."""
 
-from __future__ import annotations
-
 from collections import Counter, OrderedDict
 
 import msgspec

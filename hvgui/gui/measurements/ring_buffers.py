@@ -1,7 +1,5 @@
 """Ring buffers in numpy arrays, and the reduction of their points to what a screen can show."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

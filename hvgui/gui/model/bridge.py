@@ -5,8 +5,6 @@ combines the messages into one frame, and updates its copy of the cluster. Only 
 receiver sees the cluster as it is after the changes. While nothing happens, the bridge sleeps.
 """
 
-from __future__ import annotations
-
 import sys
 import weakref
 from collections import deque

@@ -1,7 +1,5 @@
 """Which request cancels which task."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import Task
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES

@@ -4,8 +4,6 @@ Tree, tables, headers and panes read from here and update on `refreshed`, at mos
 thousand changes costs each view only one repaint. What only drifts is passed on less often: see `drift.py`.
 """
 
-from __future__ import annotations
-
 import time
 import zlib
 from collections import Counter

@@ -1,7 +1,5 @@
 """How far a drain has come. Its chip and the status line both get that from here."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.tasks import Operation, Task, TaskState

@@ -5,8 +5,6 @@ not at all while a window is minimized (see `is_seen`). Only graphs follow each 
 rule to all views.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VirtualMachine

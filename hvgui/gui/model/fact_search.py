@@ -1,7 +1,5 @@
 """Matches the facts of a VM with what is typed in the filter or the palette. That text is case-folded."""
 
-from __future__ import annotations
-
 import operator
 import re
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Folders and saved searches belong to the lab, not to the cluster: they are store
 branch and at every moment. VMs are identified by their unique IDs.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Protocol

@@ -1,7 +1,5 @@
 """What the four dialogs say about a followed cluster: nodes that don't answer, and jobs in progress."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

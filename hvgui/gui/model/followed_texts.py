@@ -3,8 +3,6 @@
 An empty text leaves out what can't be measured, such as the clients of a VM.
 """
 
-from __future__ import annotations
-
 _SIMULATED = "Simulated with the last poll."
 _REHEARSE = "Rehearse from here"
 

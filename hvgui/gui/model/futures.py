@@ -1,7 +1,5 @@
 """Reads the result of background work without waiting for it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -1,7 +1,5 @@
 """Keeps what is worked out about nodes and storage, because every frame asks for it and it rarely changes."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Hashable
 from typing import Any

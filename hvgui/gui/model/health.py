@@ -5,8 +5,6 @@ Health tab is shown, after a command or when a first look has found something el
 On a followed cluster, both are renewed quietly: soon after a change, and every few minutes for what drifts.
 """
 
-from __future__ import annotations
-
 import enum
 import time
 from concurrent.futures import Future

@@ -1,7 +1,5 @@
 """The texts of a cluster that would be wrong on a standalone host, and what the window says there instead."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 HOST_TEXTS = {

@@ -1,7 +1,5 @@
 """Keeps the forecast of when running jobs will end, which all places that show a time left share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING

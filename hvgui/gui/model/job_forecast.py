@@ -1,7 +1,5 @@
 """The forecast behind the dashed lines of a real-time graph."""
 
-from __future__ import annotations
-
 import enum
 from functools import partial
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """What the links carry now, for the network map and the lists."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from hvgui.cluster.cluster import Cluster, LinkKey

@@ -1,7 +1,5 @@
 """The window's one way to ask a slow question in the background, and to keep its answer up to date."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any

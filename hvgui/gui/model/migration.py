@@ -1,7 +1,5 @@
 """Live and quick migration without widgets: the planned moves, the steps of a task, and slow motion."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """What the earlier migrations of a job take from the later ones. They are sent at once, or in two rounds."""
 
-from __future__ import annotations
-
 from itertools import count
 
 from msgspec.structs import replace

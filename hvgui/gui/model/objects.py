@@ -1,7 +1,5 @@
 """Identifies the objects that can be selected in the window: a kind and a number, packed into one integer for Qt."""
 
-from __future__ import annotations
-
 import enum
 import zlib
 from collections.abc import Callable, Iterable, Mapping

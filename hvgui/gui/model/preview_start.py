@@ -4,8 +4,6 @@ While the clock runs, each moment is another state, which a worker has to restor
 So a draft starts from the moment of the last answer, as long as the rule of `drift.py` would let that answer stand.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds

@@ -3,8 +3,6 @@
 A second busy thread would make the window stutter, so the questions take turns.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

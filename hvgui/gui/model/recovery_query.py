@@ -1,7 +1,5 @@
 """Keeps the forecast of how an outage or a drain in progress continues, for the dashed part of its chart."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """What is still wrong with the cluster after a failure or a maintenance has ended."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.results.assessment import Aspect

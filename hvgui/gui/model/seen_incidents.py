@@ -1,7 +1,5 @@
 """Remembers which incidents the user has seen, for each lab and recording."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Sequence
 from pathlib import Path

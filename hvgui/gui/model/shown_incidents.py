@@ -1,7 +1,5 @@
 """The account of incidents up to the moment that the window shows, of a lab or of a followed cluster."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cached_property
 from typing import TYPE_CHECKING

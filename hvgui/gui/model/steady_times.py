@@ -1,7 +1,5 @@
 """Forecast times below a second: one significant digit, which doesn't follow the noise of the lab's load."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable
 

@@ -1,7 +1,5 @@
 """Finds a task, whether it's running or has ended. The cluster itself only has the running ones."""
 
-from __future__ import annotations
-
 from collections import OrderedDict, deque
 from collections.abc import Collection, Iterable
 

@@ -4,8 +4,6 @@ A process has one window, so views needn't pass this on. They write their texts 
 would be wrong on a followed cluster, or on a standalone host.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS

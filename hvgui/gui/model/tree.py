@@ -1,7 +1,5 @@
 """The structure of the tree: which object is below which, sorted by name and filtered."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from collections.abc import Iterator

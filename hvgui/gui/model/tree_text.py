@@ -1,7 +1,5 @@
 """The text, icon and tooltip of each row of the tree, including the summaries of groups."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import partial
 from itertools import chain

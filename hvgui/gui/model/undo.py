@@ -1,7 +1,5 @@
 """Undo and redo, views of the past, and branches: sends these commands to the session and reports errors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial

@@ -1,7 +1,5 @@
 """Counts the VMs by their state. After the first time, it only looks at those that have changed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """What administrators look up about a VM. Its table, its page, the filter and the palette all show these facts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 

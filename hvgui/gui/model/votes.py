@@ -1,7 +1,5 @@
 """Describes the votes of a cluster, and the failures that each quorum model survives."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The dialog of a job that is a list of migrations."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hvgui.cluster.results.brief import Brief

@@ -1,7 +1,5 @@
 """The graph with a lane for each VM. Only the lanes in view are worked out, so thousands of others cost nothing."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any

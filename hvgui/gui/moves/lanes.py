@@ -1,7 +1,5 @@
 """A migration as a lane: when it is set up, copies and pauses its VM, so far and according to the forecast."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch

@@ -1,7 +1,5 @@
 """One VM of a job that moves many: where it goes, what is expected, and how far it has got."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

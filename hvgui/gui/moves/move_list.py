@@ -1,7 +1,5 @@
 """The list of a job's migrations. Each is a small card with its target and its progress."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """How much of a job's VMs still has to move at each moment: so far, and according to the forecast."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What the list of migrations says about each VM."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.cluster import Cluster

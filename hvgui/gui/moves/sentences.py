@@ -1,7 +1,5 @@
 """What an answer says about many migrations: its figures, and what clients notice."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

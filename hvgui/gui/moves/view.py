@@ -1,7 +1,5 @@
 """The right side of a job that moves many VMs: the cluster with dashed arrivals, and lanes or a graph."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The Settings command of each kind of object, with its pages. The palette finds a page by its title and words."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The pages of cluster networks, of their links, and of virtual switches."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The base class of settings pages, and their cards."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from typing import Any, ClassVar

@@ -1,7 +1,5 @@
 """One setting of one or several objects, as a field that tracks changes and can be left blank."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from itertools import repeat
 from operator import ne

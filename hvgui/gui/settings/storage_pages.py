@@ -1,7 +1,5 @@
 """The pages of volumes, LUNs, storage systems and the pool, and of the nodes' paths to storage systems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

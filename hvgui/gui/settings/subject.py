@@ -1,7 +1,5 @@
 """The objects that a Settings window is about."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from functools import partial
 from operator import attrgetter

@@ -3,8 +3,6 @@
 Unlike a notice, each stays as long as its state lasts. Unlike a row above the page, it moves nothing there.
 """
 
-from __future__ import annotations
-
 from PySide6.QtGui import QAction
 from PySide6.QtWidgets import QFrame, QWidget
 

@@ -1,7 +1,5 @@
 """The Compare window: the comparisons of all features, each for a VM or a node that the user selects in it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 

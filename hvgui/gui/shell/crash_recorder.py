@@ -5,8 +5,6 @@ the windowed program lacks, or the log, which is rotated and shared by all windo
 beside the log. It holds a lock while it runs, and deletes the file when it ends normally.
 """
 
-from __future__ import annotations
-
 import contextlib
 import faulthandler
 import os
@@ -16,8 +14,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from hvgui import __version__
 from hvgui.exchange.files.file_lock import FileLock
+from hvgui.version import __version__
 
 _FAULT_HEADING = re.compile(r"^(?=Fatal Python error: |Windows fatal exception: )", re.MULTILINE)
 _COM_ERROR = re.compile(r"Windows fatal exception: code 0x8(?!000000)")

@@ -1,7 +1,5 @@
 """Ends the program with a remedy if Qt can't use the display. Qt itself would abort, and advise a reinstallation."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys

@@ -1,7 +1,5 @@
 """Restart as administrator: asks Windows for an elevated hvgui that follows this computer."""
 
-from __future__ import annotations
-
 import ctypes
 import subprocess
 from collections.abc import Callable

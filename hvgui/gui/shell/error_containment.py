@@ -1,7 +1,5 @@
 """Stops the page or dialog that has raised an error, so that it doesn't raise it again at every refresh."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QMetaMethod, QObject, Qt

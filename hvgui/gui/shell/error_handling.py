@@ -1,7 +1,5 @@
 """Catches the errors that no code has handled, in any thread, so that the window can report them and go on."""
 
-from __future__ import annotations
-
 import logging
 import sys
 import threading

@@ -1,7 +1,5 @@
 """The dialog that lists the findings of an import."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from PySide6.QtCore import QSize

@@ -1,7 +1,5 @@
 """Collects garbage on the main thread only, because Qt crashes if a worker thread deletes a widget."""
 
-from __future__ import annotations
-
 import gc
 
 from PySide6.QtCore import QAbstractEventDispatcher, QObject

@@ -1,7 +1,5 @@
 """Back and Forward by the side buttons of the mouse, and what their keys do at the end of the history."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtGui import QAction, QMouseEvent, QShortcut
 from PySide6.QtWidgets import QApplication, QWidget

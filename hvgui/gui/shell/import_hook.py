@@ -1,7 +1,5 @@
 """Turns off the import hook of PySide, before the window's modules are imported."""
 
-from __future__ import annotations
-
 import builtins
 
 import PySide6  # noqa: F401  importing it installs the hook

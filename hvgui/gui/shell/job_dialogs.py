@@ -1,7 +1,5 @@
 """Opens a running or finished job in its dialog, whoever has started it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hvgui.cluster.records.events import Event

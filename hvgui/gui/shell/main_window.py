@@ -4,8 +4,6 @@ It is painted before the commands and the records of a cluster are imported, so 
 `lab_controls`, in short steps after the first paint, or at once if a key, a click or a lab needs them earlier.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

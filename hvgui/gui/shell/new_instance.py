@@ -1,7 +1,5 @@
 """Starts another process of hvgui, so that a new lab gets a window of its own and the present one stays as it is."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import NamedTuple

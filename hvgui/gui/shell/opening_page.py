@@ -1,7 +1,5 @@
 """What the main window shows while it has no lab: the start page, or the progress of opening one."""
 
-from __future__ import annotations
-
 import time
 from typing import TYPE_CHECKING
 

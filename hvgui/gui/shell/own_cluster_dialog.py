@@ -1,7 +1,5 @@
 """The start page's ways to a real cluster: read it once, follow it, or practice first."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.shell.opening import WhatToOpen

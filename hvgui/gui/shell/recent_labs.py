@@ -1,7 +1,5 @@
 """The recent labs and clusters, with the names, sizes and ages that the start page and the File menu show."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Sequence

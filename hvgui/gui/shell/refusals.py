@@ -1,7 +1,5 @@
 """Keeps a refusal in the window's notice only for as long as its reason holds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Opens the lab of a replay in a window of its own, which plays the outage and stops on its account."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject

@@ -1,7 +1,5 @@
 """What the start page shows of a sample before it is opened."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

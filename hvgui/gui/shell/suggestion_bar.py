@@ -1,7 +1,5 @@
 """The strip above a sample, which leads through the four main dialogs and then to the tour."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple

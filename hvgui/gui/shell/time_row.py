@@ -1,7 +1,5 @@
 """The row at the bottom: pause, skip ahead, clock, speed and timeline."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QElapsedTimer, Signal

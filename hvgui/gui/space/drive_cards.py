@@ -1,7 +1,5 @@
 """A card for each node of the pool, with its cache and its drives. They can be selected by mouse and keyboard."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace

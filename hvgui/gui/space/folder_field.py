@@ -1,7 +1,5 @@
 """The field for the folder of new files on a node's own drive."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Unpack
 

@@ -1,7 +1,5 @@
 """The space bar: what takes the space of a volume, what a job would add, and how far the disks can grow."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from PySide6.QtCore import QLineF, QRectF, QSize, Qt

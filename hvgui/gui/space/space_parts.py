@@ -1,7 +1,5 @@
 """Divides the space of a volume into the parts that the space bar shows. It needs no widget."""
 
-from __future__ import annotations
-
 import enum
 import heapq
 from collections.abc import Collection, Iterable, Iterator

@@ -1,7 +1,5 @@
 """How each node reaches a volume or a LUN, as the boxes and lines of a picture. It needs no widget."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

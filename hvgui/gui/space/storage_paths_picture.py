@@ -1,7 +1,5 @@
 """Draws how the nodes reach a volume or LUN. The width of a line is its traffic, and dots move along it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QLineF, QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QFont, QPainter, QPainterPath, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget

@@ -1,7 +1,5 @@
 """Paints a VM twice in the picture of a volume or LUN: as a tile on its node, and as its files on the storage."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QLineF, QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QPainter, QPen, QPolygonF
 

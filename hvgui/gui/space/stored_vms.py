@@ -1,7 +1,5 @@
 """The few VMs on a volume or LUN: where each runs, which one has just moved, and whether the others noticed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

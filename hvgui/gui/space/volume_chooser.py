@@ -1,7 +1,5 @@
 """A list of volumes to store files on, best first, each with its space before and after."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Unpack
 

@@ -4,8 +4,6 @@ Space plays and pauses, unless a button, check box or list has the focus. A row 
 arrow keys move within it.
 """
 
-from __future__ import annotations
-
 import weakref
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, cast

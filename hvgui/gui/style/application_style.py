@@ -3,8 +3,6 @@
 Qt asks the style to polish each widget before it is first drawn, including widgets that Qt creates itself.
 """
 
-from __future__ import annotations
-
 from typing import cast
 
 from PySide6.QtCore import QCoreApplication, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt, QTimer

@@ -1,7 +1,5 @@
 """Icons, tinted by the theme and sharp at every screen scale, and the program's own icon."""
 
-from __future__ import annotations
-
 from functools import cache, lru_cache
 
 from PySide6.QtCore import QByteArray, QRectF, QSize, Qt

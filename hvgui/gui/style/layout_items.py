@@ -6,8 +6,6 @@ and `addLayout` may create one for each item of the inner layout. So only this m
 `hbox` and `vbox`, whose layouts have no parent widget yet and wrap nothing.
 """
 
-from __future__ import annotations
-
 import shiboken6
 from PySide6.QtWidgets import QBoxLayout, QGridLayout, QLayout, QWidget
 

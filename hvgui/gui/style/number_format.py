@@ -10,8 +10,6 @@ Both marks are taken everywhere, because a server's region often isn't its admin
 ambiguous because hvgui's English sentences use the marks in the opposite way from such a region.
 """
 
-from __future__ import annotations
-
 import re
 
 from PySide6.QtCore import QLocale

@@ -1,7 +1,5 @@
 """Small helpers for widgets that paint themselves."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QLineF, Qt
 from PySide6.QtGui import QColor, QFont, QFontInfo, QPaintDevice, QPainter, QPen
 

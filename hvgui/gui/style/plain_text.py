@@ -8,8 +8,6 @@ In menus, buttons, tabs, dock and group titles a `&` underlines the next letter 
 through `escape_mnemonic`.
 """
 
-from __future__ import annotations
-
 import re
 
 from PySide6.QtCore import Qt

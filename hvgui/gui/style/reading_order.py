@@ -4,8 +4,6 @@ Each container and each nested layout is read to its end before the next one: ro
 left to right. What floats above a layout, such as a notice, comes after it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import cast
 

@@ -1,7 +1,5 @@
 """Finds out whether the system asks for reduced motion, which Qt doesn't report."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import shutil

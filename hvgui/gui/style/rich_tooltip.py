@@ -1,7 +1,5 @@
 """Tooltips with a table or colors. Ordinary tooltips are plain text: see `plain_text`."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject, QPoint, QRect, Qt, QTimer
 from PySide6.QtGui import QCursor, QHideEvent
 from PySide6.QtWidgets import QAbstractScrollArea, QLabel, QStyle, QWidget

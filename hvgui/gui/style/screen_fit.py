@@ -3,8 +3,6 @@
 `ApplicationStyle` applies this to the main window and to all dialogs, so they only say how large they'd like to be.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

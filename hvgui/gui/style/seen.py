@@ -1,7 +1,5 @@
 """Whether anybody can see a widget. For Qt, the widgets of a minimized window are still visible."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPoint, QRect
 from PySide6.QtWidgets import QApplication, QDialog, QWidget
 

@@ -4,8 +4,6 @@ INI files return every value as text, and a wrong type in a hand-edited file mus
 specifies its type and default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -3,8 +3,6 @@
 The system's color scheme and contrast preference apply unless the user has selected a scheme.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from string import Template
 

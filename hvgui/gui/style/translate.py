@@ -1,7 +1,5 @@
 """Translates every text that a person reads in the window."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from types import MappingProxyType

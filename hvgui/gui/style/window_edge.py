@@ -1,7 +1,5 @@
 """An edge for dialogs on Wayland. The frame that Qt draws there has the color of the window behind it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtGui import QPainter, QPalette, QPen
 from PySide6.QtWidgets import QWidget

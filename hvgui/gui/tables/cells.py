@@ -4,8 +4,6 @@ Qt's own delegate asks the model six times per cell, each time waiting for Pytho
 down painting.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Iterable, Iterator
 from functools import cache
 from typing import Any, NamedTuple, Protocol

@@ -4,8 +4,6 @@ Only what the user has changed is stored, by the IDs of the columns. So it outla
 and a column that was never touched follows that release's default.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """Shares the width of a list among its columns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """How far the disks on a volume can still grow, without going through its VMs each time that its row is painted."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

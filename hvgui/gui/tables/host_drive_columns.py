@@ -1,7 +1,5 @@
 """The columns of the table of a standalone host's drives and file shares."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """Paints the cells and the column titles of a list: wide margins, and a bar or a small graph before a figure."""
 
-from __future__ import annotations
-
 from functools import cache, lru_cache
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Gives the rows of a table the icon and the state of their objects."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The columns of the tables of networks, links and virtual switches."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

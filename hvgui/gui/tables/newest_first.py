@@ -1,7 +1,5 @@
 """Lists that have the newest row at the top, and hold still while the user reads them: tasks and events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

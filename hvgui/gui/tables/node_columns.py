@@ -1,7 +1,5 @@
 """The columns of the table of nodes."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

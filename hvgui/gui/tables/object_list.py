@@ -1,7 +1,5 @@
 """The list of a page: a table of the cluster's objects in a card, whose columns share its width."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QModelIndex, QRectF, Qt
 from PySide6.QtGui import QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QHeaderView, QWidget

@@ -1,7 +1,5 @@
 """A table in a panel of a page, with the titles and the spacing of the lists of objects."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QHeaderView, QWidget
 

@@ -1,7 +1,5 @@
 """Tables of the cluster's objects that update while they are visible."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from operator import attrgetter
 from typing import Any

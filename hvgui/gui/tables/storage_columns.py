@@ -1,7 +1,5 @@
 """The columns of the tables of LUNs, Cluster Shared Volumes, a pool's drives, a VM's disks and detached disks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

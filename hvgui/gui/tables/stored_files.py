@@ -1,7 +1,5 @@
 """The Files tab of a volume or LUN: a row for each VM, base image and detached disk, the largest first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ A view asks for the index and the flags of every row whenever it lays them out, 
 So the model is a `QStandardItemModel` without items: Qt knows the number of rows and answers these questions itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Hashable, Iterable
 from functools import partial
 from itertools import compress, count, repeat

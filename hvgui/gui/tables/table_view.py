@@ -1,7 +1,5 @@
 """The view of every table: its selection, its painting, and the widths and the order of its columns."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import Any

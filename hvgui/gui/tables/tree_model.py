@@ -7,8 +7,6 @@ An index points to the item of its parent, so an old index would crash Qt if tha
 are therefore kept, and used again for a later shape.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import contextmanager
 

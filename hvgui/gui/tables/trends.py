@@ -3,8 +3,6 @@
 They come from the measurements in memory. Reading the lab file for each row would make scrolling slow.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from itertools import pairwise

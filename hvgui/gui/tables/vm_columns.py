@@ -1,7 +1,5 @@
 """The columns of the table of VMs, named as in Hyper-V Manager where possible."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable
 from functools import partial

@@ -1,7 +1,5 @@
 """Has screen readers speak news, and a new answer once, and not with each frame in which its figures change."""
 
-from __future__ import annotations
-
 import re
 
 from PySide6 import QtGui

@@ -1,7 +1,5 @@
 """The layout of every answer: a colored band, a picture, three remarks, and the link Details."""
 
-from __future__ import annotations
-
 import html
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Makes a dialog as tall as what it holds, so that a short form or list doesn't stand above blank room."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import QCoreApplication, QEvent, QObject, QPoint, QSize, Qt

@@ -1,7 +1,5 @@
 """Basic controls: row and column layouts, buttons, and labels that wrap or shorten their text."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The button that copies the PowerShell of a dialog, and the only function that puts PowerShell on the clipboard."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QEvent, Qt

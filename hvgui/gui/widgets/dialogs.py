@@ -1,7 +1,5 @@
 """The base classes of dialogs and their pages, and the row of buttons."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import Qt, Signal

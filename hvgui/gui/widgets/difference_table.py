@@ -1,7 +1,5 @@
 """The table What changes: what each VM has now, and what it has afterward."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Takes the place of a page or a dialog that an error has stopped, so that nobody trusts what it last showed."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtWidgets import QPushButton, QWidget
 

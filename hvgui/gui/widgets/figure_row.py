@@ -1,7 +1,5 @@
 """The large figures at the right of an answer. They are painted, because they change with every frame of a job."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QRect, Qt

@@ -1,7 +1,5 @@
 """File and folder dialogs, and saving files for other programs."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence

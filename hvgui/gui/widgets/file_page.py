@@ -1,7 +1,5 @@
 """A form that reads or writes files in the background. Its answer has the progress, the files and the result."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path

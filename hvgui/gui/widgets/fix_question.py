@@ -1,7 +1,5 @@
 """The question before a fix of Health is made in the lab."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating

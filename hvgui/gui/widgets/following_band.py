@@ -1,7 +1,5 @@
 """The colored band that says which followed cluster a window or a dialog shows."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QSize, Qt

@@ -1,7 +1,5 @@
 """Dialogs that look like a job but run none: Create lab, Compare, lists, and whatever reads or writes files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import shiboken6

@@ -1,7 +1,5 @@
 """The list of target nodes in a dialog, each with its stars, its free memory and its first problem."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

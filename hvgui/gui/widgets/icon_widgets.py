@@ -1,7 +1,5 @@
 """Icons and icon buttons that follow the color scheme by themselves."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import QEvent, QSize, Qt

@@ -1,7 +1,5 @@
 """Keeps the changing texts of a widget from laying out, and so repainting, all that is around it."""
 
-from __future__ import annotations
-
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QLayout, QSizePolicy, QWidget
 

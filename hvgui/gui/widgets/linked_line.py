@@ -1,7 +1,5 @@
 """A line of text in which the names of objects are links."""
 
-from __future__ import annotations
-
 from html import escape
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The colored band of an answer: a headline, a quiet line with the reason or the cure, and large figures."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple

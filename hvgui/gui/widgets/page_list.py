@@ -1,7 +1,5 @@
 """The list of pages at the left of Settings and Compare, each with an icon and a line below its title."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QSize, Qt, Signal
 from PySide6.QtGui import QColor, QFontMetrics, QPainter
 from PySide6.QtWidgets import (

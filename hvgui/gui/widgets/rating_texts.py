@@ -1,7 +1,5 @@
 """The rating of a target node in words: a table for its tooltip, sentences for screen readers, and a menu entry."""
 
-from __future__ import annotations
-
 from html import escape
 
 from hvgui.cluster.cluster import Cluster

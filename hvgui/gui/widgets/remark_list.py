@@ -1,7 +1,5 @@
 """The remarks below an answer: the worst three, each with buttons that remedy it, and the rest behind a link."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Protocol

@@ -1,7 +1,5 @@
 """A form with several fields that creates or corrects something, in the layout of a job."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import QSize, Qt

@@ -1,7 +1,5 @@
 """Shows the judgment on the requests of a question, a form or Settings: first on their checks, then on their trial."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """The dialog that saves a runbook: it goes through the lab's past or a plan, and writes the selected steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Fields and texts for the hardware of a new server: processors, virtualization and connection speeds."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, ProcessorModel

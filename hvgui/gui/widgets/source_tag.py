@@ -1,7 +1,5 @@
 """The small tag beside a figure that says where it comes from, and opens the dialog that corrects it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtWidgets import QSizePolicy, QWidget
 

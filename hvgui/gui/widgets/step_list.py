@@ -1,7 +1,5 @@
 """The steps of an operation as a numbered list, in which the present one has a line that says what it does."""
 
-from __future__ import annotations
-
 import enum
 import math
 from dataclasses import dataclass, replace

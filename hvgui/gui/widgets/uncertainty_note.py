@@ -1,7 +1,5 @@
 """The line below a time that is a range: what isn't known, and the questions that narrow it."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

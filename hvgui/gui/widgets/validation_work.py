@@ -1,7 +1,5 @@
 """Runs the validation tests in the background."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

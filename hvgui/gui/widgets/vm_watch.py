@@ -1,7 +1,5 @@
 """Closes a dialog when one of its VMs is deleted."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QDialog
 

@@ -1,7 +1,5 @@
 """The worker thread of a dialog, with progress and cancellation, for work on files."""
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Finds the cluster that a person names: a lab at its end, an inventory, or a sample."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -1,7 +1,5 @@
 """The incidents of a lab or a recording with its clock, for the command line and the Python API."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from contextlib import suppress

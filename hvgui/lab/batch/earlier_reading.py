@@ -1,7 +1,5 @@
 """Compares a cluster with an earlier inventory or a lab that a person names, as `hvgui health --since` does."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster

@@ -28,8 +28,6 @@ that completed; the blackout of rows limited by their link within 15 % or 50 ms.
 on the position of the guest's writer, so the measured time only has to be in the range that the model forecasts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ The guest is alone on a node of Windows Server 2022 with memory to spare. Each d
 but a steady reading after a long gap is compared at rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from math import ceil

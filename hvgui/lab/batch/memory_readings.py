@@ -3,8 +3,6 @@
 A row needs `assigned_mb` and `demand_mb`. Rows with the same `vm` and `series` follow one guest, and need a `second`.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -4,8 +4,6 @@ A row needs `id`, `job`, `quantity` and `measured`. The other columns of the shi
 `note` may begin with facts that have no column, as in `[vcpus=4 simultaneous=20]`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Rehearsals: a scenario's requests are made at their times, and their results recorded."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The results of the requests in a rehearsal, and where their VMs are afterwards."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """Makes a runbook from a lab or a plan. Its stages are in `runbook_making`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 

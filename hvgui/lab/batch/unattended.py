@@ -1,7 +1,5 @@
 """Runs a lab without a window: makes requests or carries out a load balancing plan, waits, and saves the lab."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Callable, Collection, Iterator, Sequence
 from concurrent.futures import Future

@@ -7,8 +7,6 @@ States are compared by meaning, not by their encoding. A saved state may or may 
 was saved before a field existed doesn't contain it.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import sqlite3

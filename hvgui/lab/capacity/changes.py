@@ -1,7 +1,5 @@
 """Turns each option for more capacity, such as more memory or another node, into the requests that apply it."""
 
-from __future__ import annotations
-
 import math
 import re
 import uuid

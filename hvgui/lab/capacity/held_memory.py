@@ -3,8 +3,6 @@
 The real VMs still have that memory. Without this, the mere time that an option takes would make it look better.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """What can run out on a standalone host, and how many more VMs fit: its memory and its drives decide."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import date
 

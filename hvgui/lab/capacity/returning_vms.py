@@ -1,7 +1,5 @@
 """Counts the VMs that an outage has stopped as running. Capacity looks years ahead, and they are back long before."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -5,8 +5,6 @@ from the highest demand times 1.2; never less than half; no small savings; and n
 which fill what they get.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """What one reading says about a cluster: its health and its incidents, or why there is no reading."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Who was down since a reader's last report. A time that no poll and no log covers is never called quiet."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import NamedTuple

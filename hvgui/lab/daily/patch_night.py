@@ -1,7 +1,5 @@
 """The one line of the daily report on a patch night that hvgui has watched."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The accepted risks of a lab, which reports and alerts keep quiet about."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple, Self
 

@@ -1,7 +1,5 @@
 """The report's lines on space: each volume of a cluster, or each drive of a host, with the days that it lasts."""
 
-from __future__ import annotations
-
 import math
 
 from hvgui.cluster.cluster import Cluster

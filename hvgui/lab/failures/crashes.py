@@ -3,8 +3,6 @@
 The N-1 rule tells at once that a failure is harmless. Where it isn't, a trial says which VMs it hits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 

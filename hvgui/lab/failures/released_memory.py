@@ -1,7 +1,5 @@
 """Keeps the trial of a failure going while Dynamic Memory is being released that a waiting VM may get."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import World

@@ -3,8 +3,6 @@
 It has noticed the failure by then, and won't stop, start or move more VMs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.cluster.records.events import Event

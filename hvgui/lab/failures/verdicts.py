@@ -1,7 +1,5 @@
 """Puts what the trial of a failure saw together with what the N-1 rule says of it."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

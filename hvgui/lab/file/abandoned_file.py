@@ -1,7 +1,5 @@
 """A lab file that was given up because its disk was full, and the decision when to write it again."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -9,8 +9,6 @@ replaying from the last one would take too much work, which limits the time to o
 The moments before and after a request are kept as forks, and stored in small steps when no request is waiting.
 """
 
-from __future__ import annotations
-
 import logging
 import sqlite3
 import time

@@ -4,8 +4,6 @@ The column `details` holds JSON. It's empty for an event without details, and NU
 checksum only includes details if there are any.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

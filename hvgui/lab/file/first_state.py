@@ -1,7 +1,5 @@
 """Takes from a lab's first state what its cluster lacks: a reading, and the cluster as it was read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

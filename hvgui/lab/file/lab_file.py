@@ -4,8 +4,6 @@ Going back to a moment costs the engine time needed to replay from the previous 
 only deleted if replaying between its neighbors stays within an acceptable waiting time.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import uuid
@@ -16,7 +14,6 @@ from typing import NamedTuple
 import msgspec
 import numpy as np
 
-from hvgui import __version__
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.state.world import World
@@ -43,6 +40,7 @@ from hvgui.lab.file.temporary_files import finish_draft, locked_draft, put_in_pl
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.pacing import wall_time
 from hvgui.requests.core.request import Request
+from hvgui.version import __version__
 
 COPY_PAGES = 256
 """Pages per step when a lab is copied: about 1 MB, so that the file is never blocked for long."""

@@ -3,8 +3,6 @@
 hvgui up to 0.7 made paths up. Up to 0.14, the move of a whole VM didn't put its disks into a subfolder.
 """
 
-from __future__ import annotations
-
 import ntpath
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Locks a lab file, so that only one program writes to it."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -14,8 +14,6 @@ together, so nearly constant values compress to almost nothing. A quantity that 
 written before that quantity existed, reads as unknown.
 """
 
-from __future__ import annotations
-
 import struct
 import sys
 import zlib

@@ -5,8 +5,6 @@ This is done one chunk at a time while the lab runs. It also applies to old data
 intervals.
 """
 
-from __future__ import annotations
-
 import logging
 import sqlite3
 from collections.abc import Callable, Iterator

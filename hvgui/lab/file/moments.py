@@ -4,8 +4,6 @@ A row is a patch on the row before it, whichever branch that belongs to. The row
 to the next such row form a chain.
 """
 
-from __future__ import annotations
-
 import logging
 import sqlite3
 import zlib

@@ -1,7 +1,5 @@
 """Where a lab is saved if the user hasn't named a file."""
 
-from __future__ import annotations
-
 import datetime
 import re
 from pathlib import Path

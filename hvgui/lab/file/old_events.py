@@ -4,8 +4,6 @@ Those events only have a VM, a node and a task. Their messages never change, so 
 to the engine's wording.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Any

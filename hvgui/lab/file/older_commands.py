@@ -1,7 +1,5 @@
 """Fits the commands that another version of hvgui has stored into a replay, whose times and paths may differ."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Callable, Iterable
 

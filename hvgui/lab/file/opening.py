@@ -1,7 +1,5 @@
 """Creates a lab file, or resumes one at its last saved moment, also if another version of hvgui made it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path

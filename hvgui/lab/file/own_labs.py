@@ -1,7 +1,5 @@
 """The lab files that a program's lab may replace: those that it has opened or saved, until somebody changes them."""
 
-from __future__ import annotations
-
 import hashlib
 import sqlite3
 from pathlib import Path

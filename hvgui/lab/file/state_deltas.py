@@ -5,8 +5,6 @@ dictionary, so a VM in which one number has changed takes a few bytes. Applying 
 parts mean, which keeps it readable whatever happens to the records.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Generator, Sequence
 

@@ -5,8 +5,6 @@ the process ends. Whoever opens or writes a lab in that folder next can therefor
 process, and removes them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import re

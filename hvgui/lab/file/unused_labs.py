@@ -1,7 +1,5 @@
 """Tells whether anyone has worked on a lab, and removes a lab in which only time has passed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.lab.file.connection import log_paths

@@ -5,8 +5,6 @@ Before a lab is replaced, a backup is written next to it: `<lab>.before-v2` for 
 Upgrading a whole file rejects invalid data. For a damaged file of version 1, each row is converted independently.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import zlib

@@ -1,7 +1,5 @@
 """Findings on VMs that belong on different nodes: as partners of any kind, or by the look of their names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

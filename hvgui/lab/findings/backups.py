@@ -1,7 +1,5 @@
 """Findings on backups, and on what they leave behind in the chains of disk files. `space.py` merges checkpoints."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

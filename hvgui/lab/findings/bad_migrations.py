@@ -1,7 +1,5 @@
 """Findings on the nodes whose last live migrations were slow or failed. Jobs warn of the same records."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace

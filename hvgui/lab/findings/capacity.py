@@ -1,7 +1,5 @@
 """Findings on what the other nodes lack when one fails: memory for one large VM or for all, and processors."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import chain, islice
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Findings on what is wrong already: missing nodes, failed VMs, overload, broken links, and uneven updates."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The size to which Health and Capacity propose to extend a volume."""
 
-from __future__ import annotations
-
 import math
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Lists the functions that look for findings. Health and the trial of every job both ask them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 

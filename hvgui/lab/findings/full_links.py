@@ -1,7 +1,5 @@
 """Findings on links over which the guests want to send more than fits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

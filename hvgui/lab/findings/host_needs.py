@@ -1,7 +1,5 @@
 """Findings on what several VMs need and some nodes lack, and on files and room that they will miss later."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

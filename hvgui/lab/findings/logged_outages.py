@@ -1,7 +1,5 @@
 """Adds the outages in a real cluster's Windows logs to Health, in the words that What happened has for them."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from msgspec.structs import replace

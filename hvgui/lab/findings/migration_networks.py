@@ -1,7 +1,5 @@
 """Findings on the choice of networks for live migration. They come from the checks of a migration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 They come from the same margins as the warnings of a job's row Afterward.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.records.vms import ReadFault

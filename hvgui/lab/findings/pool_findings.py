@@ -1,7 +1,5 @@
 """Findings on Storage Spaces Direct: its drives, its reserve, and volumes that one failure takes offline."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace

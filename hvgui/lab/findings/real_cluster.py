@@ -1,7 +1,5 @@
 """The real cluster of an imported lab, without the changes that were only tried there."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Findings on Hyper-V Replica: replications that have stopped or lag, missing disks, certificates, and room."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

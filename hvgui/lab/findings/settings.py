@@ -1,7 +1,5 @@
 """Findings on settings of an imported cluster that work until something else goes wrong."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

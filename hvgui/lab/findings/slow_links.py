@@ -1,7 +1,5 @@
 """Says which nodes are behind the slow links that Validate has found, and what that costs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

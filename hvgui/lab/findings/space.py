@@ -4,8 +4,6 @@ The two share a module because old checkpoints fill volumes, and merging them ne
 recent growth of a volume's use that is faster than its trend.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import date, timedelta

@@ -1,7 +1,5 @@
 """The verdicts on a standalone host as Health's cards, and as findings where no other finding has their cause."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 

@@ -3,8 +3,6 @@
 `bound_vm_findings` is the entry point. `migration_fixes` offers the same fixes to the dialog of a refused migration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from functools import partial
 

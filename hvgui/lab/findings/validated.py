@@ -1,7 +1,5 @@
 """Turns the results of Validate into findings, for the causes that only Validate looks for."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

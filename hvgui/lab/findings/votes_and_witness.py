@@ -1,7 +1,5 @@
 """Findings on the cluster's votes: no witness, and a single failure that stops the cluster."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Whether the replicas that wait in a cluster could start beside its running VMs."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Forecasts requests as a lab takes them from a command: a refused one doesn't stop the others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace

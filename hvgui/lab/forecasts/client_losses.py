@@ -1,7 +1,5 @@
 """Counts the connections and the video streams that a forecast's request interrupts, or says that it can't."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 from typing import NamedTuple

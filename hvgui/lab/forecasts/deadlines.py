@@ -1,7 +1,5 @@
 """The limits of a forecast: how far it simulates, and when it has used up its processor time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 HORIZON_SECONDS = 86_400.0

@@ -1,7 +1,5 @@
 """The further runs of a request's task, with other random values. A forecast takes its ranges from them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.cluster.records.tasks import Task

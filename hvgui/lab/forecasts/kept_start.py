@@ -1,7 +1,5 @@
 """The state that a worker keeps between the questions of a dialog, which asks about it for each keystroke."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Out of 8,000 VMs, only those on the nodes involved are kept. Every random value 
 leaving out other objects doesn't change the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Set as AbstractSet
 
 import msgspec

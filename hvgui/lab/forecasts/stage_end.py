@@ -1,7 +1,5 @@
 """When a stage (a group of requests) is over, so that the next may begin. Trials and the open lab share this rule."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.engine import run
 from hvgui.engine.state.world import World

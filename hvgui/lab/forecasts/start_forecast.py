@@ -4,8 +4,6 @@
 calls `forecast.forecast` directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial

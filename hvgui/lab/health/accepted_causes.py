@@ -1,7 +1,5 @@
 """Tells Capacity which obstacles to a failover the user has accepted as risks in Health."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The cards answer what happens if a node fails, if a drive, the storage or a site
 maintenance of all nodes), and if the cluster keeps growing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Sums up what has changed in the real cluster between two readings, new findings first."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple

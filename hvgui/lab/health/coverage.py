@@ -1,7 +1,5 @@
 """What a health check has checked, and what it hasn't. Nothing counts as checked if its facts weren't read."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, checks_of

@@ -1,7 +1,5 @@
 """The reminder with an answer about a lab whose real cluster has findings that the lab doesn't."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.lab.findings.real_cluster import real_cluster
 from hvgui.lab.health.check import first_look

@@ -1,7 +1,5 @@
 """Findings on what the import couldn't read: one for each fact, which names it and says how to read or enter it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

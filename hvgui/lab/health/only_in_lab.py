@@ -3,8 +3,6 @@
 A lab keeps its cluster as it was read. That gets the same check as the lab, by the same version of hvgui.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Checks a cluster and writes its Health report, both of the same moment."""
 
-from __future__ import annotations
-
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.reports.health_report import health_html
 from hvgui.lab.health.check import Progress, check_health

@@ -1,7 +1,5 @@
 """Which fixes of Health free the VMs that a maintenance plan has to stop. They are better than leaving out a node."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What a lab would be like before it's created: its first second, its health, its room and its validation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Notes on each finding which questions it affects, such as failover or quorum, as the catalogue declares."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -3,8 +3,6 @@
 Stopping a VM doesn't untie it from its node, and makes no room for its disks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

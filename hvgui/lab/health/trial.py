@@ -1,7 +1,5 @@
 """Tries the fix of a finding on a copy of the lab, and compares the cluster before and after."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

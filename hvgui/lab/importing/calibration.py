@@ -9,8 +9,6 @@ blackouts are longer than ours, ours get longer too. A long blackout that the lo
 The accuracy is judged by cross-validation: each migration is forecast by a fit that hasn't seen it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby, pairwise, product
 from math import inf

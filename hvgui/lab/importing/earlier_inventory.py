@@ -1,7 +1,5 @@
 """Fills the gaps of a new inventory, such as a node that didn't answer, from an earlier lab of the same cluster."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from pathlib import Path
 

@@ -4,8 +4,6 @@ A guest keeps the features that it was started with. Windows doesn't report them
 present node. But a VM that has run on an older processor since its last start can't be using more than that one has.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Reads further inventories of a lab's cluster, to add them to its readings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Remembers the highest memory demand that the readings of a real cluster have shown for each VM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

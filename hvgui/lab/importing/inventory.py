@@ -1,7 +1,5 @@
 """The one way from an inventory file to the cluster of a lab, for the window, the commands, scenarios and programs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.cluster.records.changes import ClusterRecord

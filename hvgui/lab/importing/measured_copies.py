@@ -1,7 +1,5 @@
 """Learns the speed of a followed cluster's storage from the storage migrations that were seen on it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

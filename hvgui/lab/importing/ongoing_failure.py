@@ -1,7 +1,5 @@
 """Lets a lab continue the failure that its cluster was in. Without a cause, an isolated node would simply rejoin."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Mapping
 

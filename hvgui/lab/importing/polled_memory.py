@@ -4,8 +4,6 @@ A node's free memory isn't stored, but follows from its size, its VMs and what t
 taken or released memory there changes the host's reserve.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from math import isnan, nan

@@ -1,7 +1,5 @@
 """What every imported cluster gets after it has been read: calibration on its past, and a first look at its health."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import datetime, timedelta
 

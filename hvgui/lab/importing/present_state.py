@@ -3,8 +3,6 @@
 What either of them lacks becomes a gap, so that no answer relies on it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from itertools import count

@@ -1,7 +1,5 @@
 """Imports the full readings of a followed cluster, with the history and the migrations that its recording adds."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Carries a lab's notes and entered values over to a new reading of its cluster. What was read takes precedence."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

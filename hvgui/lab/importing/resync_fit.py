@@ -5,8 +5,6 @@ lab's own disk loads at those hours. So whatever those loads get wrong, the next
 it cancels out. The speed is the one with which that takes as long as it did.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime, time
 from typing import NamedTuple

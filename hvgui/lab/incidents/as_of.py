@@ -1,7 +1,5 @@
 """Cuts an account off at an earlier moment, for a window that shows a followed cluster's past."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import BlindSpot, IncidentAccount, StateSpan, VmOutage, VmRecovery, WhatHappened

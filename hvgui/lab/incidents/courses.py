@@ -1,7 +1,5 @@
 """The states that a VM or a part goes through in an incident of a lab."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.events import Event

@@ -1,7 +1,5 @@
 """Follows each VM that an incident has left without its network until it has that back."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.results.incident import SpanState, VmRecovery
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -1,7 +1,5 @@
 """Sorts the codes of a lab's events by what they mean for an incident."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.events import NO_DETAILS, Event, Level
 from hvgui.cluster.results.incident import IncidentCause, WorkEnding
 

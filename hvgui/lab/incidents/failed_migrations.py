@@ -4,8 +4,6 @@ The error only names the VM and the node that it was to leave. The target is tha
 before and never ended. Without an error, such a migration may have been canceled, or its end wasn't read.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Follows each part that has failed in a lab until it works again, even if other outages have begun by then."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.events import NO_DETAILS, Event, EventReason
 from hvgui.cluster.results.incident import IncidentCause, SpanState
 from hvgui.cluster.values.ids import NodeId

@@ -1,7 +1,5 @@
 """The names that the objects of a lab had at the time of an event, although they were renamed or deleted since."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -1,7 +1,5 @@
 """Turns what `IncidentLog` has read from a lab's events into the account. Only changed incidents are built anew."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace

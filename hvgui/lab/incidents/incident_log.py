@@ -8,8 +8,6 @@ here, a *plan* is a rolling maintenance, and *work* is a plan or a drain. An eve
 stands for something that was already in progress before the first known event.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice

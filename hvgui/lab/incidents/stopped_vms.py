@@ -1,7 +1,5 @@
 """Follows each VM that an incident has stopped until it runs again, even if other incidents have begun by then."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.results.incident import SpanState, VmRecovery
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -1,7 +1,5 @@
 """What `IncidentLog` keeps about each incident of a lab. `from_events` makes the account of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgspec

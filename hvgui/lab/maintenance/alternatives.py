@@ -3,8 +3,6 @@
 A finding for which none helps gets general advice instead.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import partial

@@ -5,8 +5,6 @@ tries one choice after the other, so the processes and the simulated state at th
 kept until `PlanRunner.release`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import os

@@ -3,8 +3,6 @@
 `alternatives.py` simulates them to see which do.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

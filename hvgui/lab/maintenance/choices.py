@@ -3,8 +3,6 @@
 The *window* is the time allowed for maintenance. `node_nights` reads back the steps that the requests have led to.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

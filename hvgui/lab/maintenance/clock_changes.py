@@ -4,8 +4,6 @@ A lab's clock runs evenly, and an inventory only has the cluster's offset from U
 this offset at the reading.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The sentences on a plan's inputs: its inventory, and the sources of its install, restart and repair times."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 

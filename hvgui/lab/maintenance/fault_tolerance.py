@@ -7,8 +7,6 @@ and the pool all count, and one node can be lost exactly if the cluster has N-1 
 tolerance. A *rank* is a number of nodes in which "unknown" can be compared too; see `rank_of`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from operator import is_not
 

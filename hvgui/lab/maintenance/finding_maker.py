@@ -1,7 +1,5 @@
 """The base of the classes that put one simulated night into findings. See `findings.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ A night is simulated with the lab's own random seed first. The *other runs* repe
 other loads and times. `with_runs` is called again whenever one of them has ended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The findings on VMs that are interrupted in a night: their downtimes, and the blackouts that clients notice."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """The findings on where VMs run during and after a night: broken rules, overloads, and VMs that stay elsewhere."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

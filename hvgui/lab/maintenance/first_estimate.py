@@ -4,8 +4,6 @@ The night is simulated as if it began now, and its times are moved into the wind
 and the cluster may change until the evening. So it only has the steps of the nodes, and never says that a plan works.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, NodeNight, StepSpan

@@ -1,7 +1,5 @@
 """The short sentence on the worst findings of a night, which the verdict of a maintenance plan ends with."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster

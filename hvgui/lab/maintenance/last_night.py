@@ -5,8 +5,6 @@ order, the start, and whether VMs move back. What was learned from that night is
 the calibration of live migrations can't be taken out, the answer says so.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from operator import sub

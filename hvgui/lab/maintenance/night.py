@@ -3,8 +3,6 @@
 A `pause` is a callback that is called between the steps of a simulation. It cancels the job by raising an exception.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Sequence
 from functools import lru_cache
 from typing import Any

@@ -1,7 +1,5 @@
 """Finds what a plan needs and only the lab has, by simulating its night on the cluster as that was read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The harm of a maintenance night, by which the judge and Health rate it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

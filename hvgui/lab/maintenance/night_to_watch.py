@@ -1,7 +1,5 @@
 """Turns a plan into one that begins now on a followed cluster, and lists what it leaves to the administrator."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

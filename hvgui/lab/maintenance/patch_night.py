@@ -1,7 +1,5 @@
 """Simulates a patch night with the default choices for a quick verdict, and gives up if that takes too long."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, worst_first

@@ -10,8 +10,6 @@ The simulating is done by *jobs*, which may run in other processes. They always 
 the results are the same wherever they are calculated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Sequence
 from concurrent.futures import Executor, as_completed
 from contextlib import closing

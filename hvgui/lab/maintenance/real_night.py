@@ -1,7 +1,5 @@
 """What makes the real night riskier than the lab's: findings of Health that endanger it, and facts that are assumed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

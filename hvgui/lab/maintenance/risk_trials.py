@@ -3,8 +3,6 @@
 Both begin with a `moment`, which is the world just after the node has shut down, and work on copies of it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -6,8 +6,6 @@ gets worse with it. Begin with `with_shortcuts`.
 Each idea is simulated exactly as a plan with its choices would be, so a user then sees the minutes that were promised.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial

@@ -4,8 +4,6 @@ No drain is forecast for that. The night itself is looked at once while each bat
 Those moments are kept, and only judged if the findings are asked for, because most alternatives are rejected without.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Unpacks the cluster as its import made it, before anything was rehearsed in the lab."""
 
-from __future__ import annotations
-
 import zlib
 
 from hvgui.cluster.records.changes import ClusterRecord

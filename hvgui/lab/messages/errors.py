@@ -1,7 +1,5 @@
 """The errors and refusals of a lab, and how results and errors reach a waiting caller."""
 
-from __future__ import annotations
-
 import logging
 from concurrent.futures import Future, InvalidStateError
 

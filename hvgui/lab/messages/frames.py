@@ -4,8 +4,6 @@ The main one is `Frame`: everything that has changed since the last frame. `Open
 from, and `Receipt` the answer to a request. The other records answer questions on the history and on forecasts.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -1,7 +1,5 @@
 """Converts the steady clock of a followed cluster to local time, which jumps when clocks are set or change for DST."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

@@ -1,7 +1,5 @@
 """The jobs and drains of a followed cluster with their measurements, and the forecasts from before they began."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

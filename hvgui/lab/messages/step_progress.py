@@ -1,7 +1,5 @@
 """How far a real step is with writing disks, as the window gets it."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

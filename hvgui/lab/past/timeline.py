@@ -1,7 +1,5 @@
 """Reads the commands and branches of a lab from its file, and makes the `Timeline` that the window shows."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """What the window asks about the replay of an outage, and what it gets."""
 
-from __future__ import annotations
-
 import enum
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What a worker process does for What would have helped, Replay in a lab and Try in a lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """How long each VM was down by an account, in a form that can be compared."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgspec

@@ -1,7 +1,5 @@
 """Compares the account of a replay with the account of what happened."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.names import plural
 from hvgui.lab.replay.downtimes import Downtimes
 from hvgui.lab.replay.wording import duration_text, vms_text

@@ -1,7 +1,5 @@
 """Makes the script of a real cluster's outage: the failures and repairs that reproduce what its account says."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

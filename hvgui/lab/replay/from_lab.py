@@ -1,7 +1,5 @@
 """The script of a lab's outage: its own state of that time, and its own requests."""
 
-from __future__ import annotations
-
 import math
 import sqlite3
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The changes that are worth trying for an outage. Only a run says whether one helps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The script of a replay, and one run of it. A trial and the lab that the user gets are prepared by the same code."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """Runs an outage once with each precaution, and keeps the best ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

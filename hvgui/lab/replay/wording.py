@@ -1,7 +1,5 @@
 """The gain and the price of a precaution in words."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from hvgui.cluster.values.names import list_names, plural

@@ -1,7 +1,5 @@
 """Writes the report of an internal error that has stopped the simulation."""
 
-from __future__ import annotations
-
 import datetime
 import platform
 import traceback
@@ -9,8 +7,8 @@ from pathlib import Path
 
 import numpy as np
 
-from hvgui import __version__
 from hvgui.exchange.files.permissions import create_private
+from hvgui.version import __version__
 
 
 def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: int, seed: int) -> Path | None:

@@ -11,8 +11,6 @@ a test can run the same turns without waiting.
     Present         the world, simulated in slices
 """
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from collections.abc import Callable, Sequence

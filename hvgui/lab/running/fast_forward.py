@@ -1,7 +1,5 @@
 """The ways in which time passes as fast as possible up to a goal. A lab is in at most one of them: see `Playback`."""
 
-from __future__ import annotations
-
 from collections import deque
 from concurrent.futures import Future
 

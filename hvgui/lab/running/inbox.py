@@ -1,7 +1,5 @@
 """The messages that other threads leave for the simulation's thread."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 It only reads the world, and isn't saved.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator
 from functools import partial

@@ -6,8 +6,6 @@ and ended tasks are all kept. The lock is held only for dictionary updates and s
 neither side waits for the other.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 

@@ -4,8 +4,6 @@ Time is either paused or *playing* at the chosen speed. A `FastForward` takes th
 goal or is canceled, and then time is paused or plays as before. The user's actions are documented in `Session`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster

@@ -4,8 +4,6 @@ A *slice* is the wall time that one turn of the loop may spend on simulating, so
 *instant* is everything that happens at one simulated time. A slice can end in the middle of one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.engine import run

@@ -1,7 +1,5 @@
 """Tells the window what each turn of the loop has changed, by way of the `Outbox`."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.events import NO_DETAILS, Event, Level
 from hvgui.engine import metrics
 from hvgui.lab.messages.frames import Opening, Pace

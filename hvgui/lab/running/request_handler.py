@@ -1,7 +1,5 @@
 """Checks and makes the requests of an open lab. A request is only answered when it has been saved."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 

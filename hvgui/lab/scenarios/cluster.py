@@ -7,8 +7,6 @@ gigabit, and a SAN of 400 MB/s with one Cluster Shared Volume that holds a disk 
 The keys of `[profile]` are the fields of the profile's records, so every value of a profile can be overridden.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Gives a scenario's VM the disks that its `generation` can start from."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import count
 

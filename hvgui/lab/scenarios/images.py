@@ -1,7 +1,5 @@
 """Reads the `[[image]]` tables of a scenario, and finds the image that a `[[vm]]` builds on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.records.nodes import Node

@@ -4,8 +4,6 @@ A request always carries all of its settings, so a stored one never depends on a
 a command or a program omits are taken from the cluster when the request is made.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

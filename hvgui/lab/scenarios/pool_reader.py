@@ -3,8 +3,6 @@
 The volumes are read before the VMs that are stored on them, and the pool is put together afterwards.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The guide describes the format, under "Write a scenario". This module reads the 
 the tables that describe the cluster and its platform, and `requests` the requests.
 """
 
-from __future__ import annotations
-
 import enum
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Begin with `read_vms`. Requests that change such settings write them in the same
 this module (`RESOURCE_READERS`, `FAILOVER_READERS`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from random import Random
 

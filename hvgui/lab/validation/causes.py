@@ -3,8 +3,6 @@
 Validate also shows findings that Health has anyway, such as nodes and links that are down. Those aren't listed here.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Tests of an existing cluster: its nodes, its quorum and its resources."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

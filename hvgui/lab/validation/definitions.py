@@ -1,7 +1,5 @@
 """What a validation test consists of, when it applies, and the cluster that it examines."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property, partial
 from itertools import chain, islice

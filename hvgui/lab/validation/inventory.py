@@ -1,7 +1,5 @@
 """Tests that list the hardware and software of each node."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from hvgui.cluster.records.nodes import Node

@@ -1,7 +1,5 @@
 """Tests of networks: connections between all nodes, redundancy, speed and addresses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from itertools import combinations

@@ -5,8 +5,6 @@ lacks of one fact (see `unknowns.py`). `BASES` lists them for each test. A test 
 reported as not checked, unless it finds a problem anyway.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.nodes import Node

@@ -1,7 +1,5 @@
 """Lists and runs the tests of cluster validation, with progress, and saves the last report of each lab."""
 
-from __future__ import annotations
-
 import difflib
 import hashlib
 import time

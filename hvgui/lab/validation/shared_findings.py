@@ -1,7 +1,5 @@
 """Converts statements of the overview and findings of Health to findings of a validation, with the same wording."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from hvgui.cluster.results.assessment import Statement

@@ -4,8 +4,6 @@ As in the real wizard, tests that work on a disk itself skip those that are onli
 chosen to take them offline. Nothing is really taken offline: the tests work on a copy of the cluster.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 The limits are from Microsoft's "Hardware requirements", "Plan volumes" and "Understanding cluster and pool quorum".
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Tests whether all nodes are configured alike and can run VMs."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 

@@ -1,7 +1,5 @@
 """Builders for the entries of `required_facts.py`, and `UnknownFact`, which says what an imported cluster lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 

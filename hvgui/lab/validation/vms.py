@@ -1,7 +1,5 @@
 """Tests whether the cluster could restart its VMs on other nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.network import VirtualSwitch

@@ -5,8 +5,6 @@ processes for the rest belong to one study and end with it, because between stud
 process is available, a thread runs the remaining trials, pausing as the engine does.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 import time

@@ -1,7 +1,5 @@
 """The answer of the dialog that simulates a failure, from the trial of that failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

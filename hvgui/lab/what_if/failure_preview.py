@@ -3,8 +3,6 @@
 `preview_failure` runs the failure on a copy of the world, and describes what happened there.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 

@@ -4,8 +4,6 @@ A trial only shows what happens at the present load. The verdict also considers 
 import couldn't read.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Settings of Python's garbage collector for the processes that hvgui owns. A library must leave them alone."""
 
-from __future__ import annotations
-
 import gc
 
 _NEW_OBJECTS = 100_000

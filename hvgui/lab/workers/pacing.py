@@ -13,8 +13,6 @@ The pace decides only *when* the engine may continue and how far, never what hap
 clock alone.
 """
 
-from __future__ import annotations
-
 import datetime
 import math
 import threading

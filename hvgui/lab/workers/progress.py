@@ -5,8 +5,6 @@ and reads from the other whether it has been canceled. It may also leave lines o
 Each calculation has its own slot in that memory, called its *place*.
 """
 
-from __future__ import annotations
-
 import ctypes
 import threading
 from collections.abc import Callable

@@ -4,8 +4,6 @@ A worker keeps what it has found out about a state, and a dialog's next question
 one `ProcessPoolExecutor` take turns, so each of them would have to work that out.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable, Sequence

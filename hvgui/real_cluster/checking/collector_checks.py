@@ -1,7 +1,5 @@
 """The connection checks of the collector script: one for each node that it has read, or for each query that failed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

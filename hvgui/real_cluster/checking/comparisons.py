@@ -4,8 +4,6 @@ A difference suggests that hvgui misreads a property. The two are read at differ
 for usual changes. A value that either side lacks isn't compared, because the check of its query reports that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

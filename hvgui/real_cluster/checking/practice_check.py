@@ -1,7 +1,5 @@
 """Checks the practice cluster. It has no WMI, so its readings stand for the queries."""
 
-from __future__ import annotations
-
 import enum
 import time
 from collections import Counter

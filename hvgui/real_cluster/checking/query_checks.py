@@ -1,7 +1,5 @@
 """Turns the answers of Watch-HvguiCluster.ps1 into one connection check for each query."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

@@ -1,7 +1,5 @@
 """Checks the connection to a real cluster with the two scripts that following uses. Both only read."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Callable, Iterator

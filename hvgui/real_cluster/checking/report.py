@@ -1,16 +1,14 @@
 """The result of checking a connection, for people and for programs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 
 import msgspec
 from msgspec.structs import replace
 
-from hvgui import __version__
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
+from hvgui.version import __version__
 
 OnProgress = Callable[[str, float], object]
 """Called several times a second with a text and the share that is done. It may raise an error to cancel the check."""

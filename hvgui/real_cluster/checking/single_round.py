@@ -1,7 +1,5 @@
 """Runs each query of Watch-HvguiCluster.ps1 once, for the connection check."""
 
-from __future__ import annotations
-
 import queue
 from collections.abc import Callable, Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Keeps the alerts of `hvgui follow` in a file until each address has taken them, with what was told so far."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@
 them from the session, and remembers their decisions for the next run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial

@@ -1,7 +1,5 @@
 """Finds the cluster as it was just before an outage in a recording, for its replay."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The clock of a followed cluster's window, which counts from a midnight as a lab's does."""
 
-from __future__ import annotations
-
 from datetime import date, datetime
 
 from msgspec.structs import replace

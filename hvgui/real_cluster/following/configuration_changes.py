@@ -1,7 +1,5 @@
 """Finds the settings that differ between two full readings. Changed states and owners are left to `seen_changes.py`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

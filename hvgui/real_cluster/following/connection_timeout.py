@@ -1,7 +1,5 @@
 """Decides when a followed cluster that sends no readings counts as lost."""
 
-from __future__ import annotations
-
 LOST_AFTER_MS = 30_000
 """After this long without a light reading, the connection counts as lost. A cluster that is slow gets more time."""
 _LONGEST_PATIENCE_MS = 10 * LOST_AFTER_MS

@@ -1,7 +1,5 @@
 """A followed cluster without a window: its events as lines of text, and its readings as values for JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """Notes which VMs a node had when it was paused. The cluster fails these back, but no reading lists them."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Reports each failed query once, although it fails again in every reading."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.exchange.recording.events import Change, SeenChange

@@ -3,8 +3,6 @@
 It's rebuilt from the changes of states and from Windows' logs, on a thread of its own so that no reading waits for it.
 """
 
-from __future__ import annotations
-
 import logging
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path

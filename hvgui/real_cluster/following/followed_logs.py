@@ -3,8 +3,6 @@
 An excerpt without events is *quiet*. It still proves that nothing was logged in its time, but it isn't worth a write.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.records.joined_logs import joined_excerpts, without_floods

@@ -4,8 +4,6 @@ A full reading supplies the configuration. Each light reading puts its states on
 before, and results in an `Update`. There is no thread or timer here, so `past.py` uses it for recorded readings too.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from itertools import count

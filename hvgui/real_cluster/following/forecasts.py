@@ -5,8 +5,6 @@ gets an `AnnouncedMove`: which VM goes where, and since when. So the real result
 it's already known. The forecast is *fixed*: it's never revised, so that it can be compared with that result.
 """
 
-from __future__ import annotations
-
 import logging
 import time
 from collections.abc import Callable, Mapping, Sequence

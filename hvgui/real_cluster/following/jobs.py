@@ -1,7 +1,5 @@
 """Follows Hyper-V's jobs and the drains of nodes from reading to reading, until it's known how they ended."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future

@@ -1,7 +1,5 @@
 """Merges the readings of a followed cluster. Each one replaces what it has read, and leaves the rest as it was."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

@@ -3,8 +3,6 @@
 A completed reading stands on its own, so a recording can be opened at any moment.
 """
 
-from __future__ import annotations
-
 import numpy as np
 from msgspec.structs import replace
 

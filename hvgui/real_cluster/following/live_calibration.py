@@ -1,7 +1,5 @@
 """Calibrates a followed cluster on the live migrations and the copies that were measured on it, as they end."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future

@@ -1,7 +1,5 @@
 """A cluster from its first full reading on: takes each reading to the clock, the follower and the recording."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Turns the loads of a light reading into a sample for the graphs. What wasn't measured is NaN."""
 
-from __future__ import annotations
-
 from sys import intern
 
 import numpy as np

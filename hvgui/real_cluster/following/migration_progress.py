@@ -3,8 +3,6 @@
 Readings come every few seconds, so a pass begins and ends between two of them, and a short one isn't seen at all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 

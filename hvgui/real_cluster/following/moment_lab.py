@@ -1,7 +1,5 @@
 """Makes a simulation or a lab of one moment of a followed cluster. They continue its failures, but not its jobs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from msgspec.structs import replace

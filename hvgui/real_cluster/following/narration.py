@@ -1,7 +1,5 @@
 """Turns jobs and recorded events into the tasks, progress and events that the window shows for a lab too."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Event, EventDetails, Level

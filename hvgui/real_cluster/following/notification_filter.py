@@ -1,7 +1,5 @@
 """Decides when a node that is down, a failed VM or a critical finding gets a notification: once for each cause."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from hvgui.cluster.records.nodes import Node

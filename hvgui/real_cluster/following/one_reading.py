@@ -1,7 +1,5 @@
 """Gets today's reading for a report: from a program that records the cluster, or else by following it for a moment."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress

@@ -1,7 +1,5 @@
 """Reads earlier moments and loads of a followed cluster from its recording, on one thread apart from the readings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

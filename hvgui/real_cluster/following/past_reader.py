@@ -1,7 +1,5 @@
 """The thread on which a session's recording is read, so that neither readings nor the window wait for the file."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 

@@ -1,7 +1,5 @@
 """The present of a followed session: the newest reading of a `LiveCluster`, or the end of an `OpenedRecording`."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """When the settings of each node and VM were last asked for. A step is only judged by a reading that began after it."""
 
-from __future__ import annotations
-
 from hvgui.exchange.inventory.extent import ReadingExtent
 
 

@@ -1,7 +1,5 @@
 """Finds the changes that turn one state of a followed cluster into the next, for the window's copy of it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hvgui.cluster.records.changes import Changes, ClusterRecord, Record, Settings, record_key

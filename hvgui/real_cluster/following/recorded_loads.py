@@ -1,7 +1,5 @@
 """Turns the loads of a recording into the histories that graphs read from a lab file too. NaN: not recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

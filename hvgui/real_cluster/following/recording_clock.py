@@ -3,8 +3,6 @@
 Each reading is converted to it. The `ClockHistory` keeps the differences, so that real times can still be shown.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 

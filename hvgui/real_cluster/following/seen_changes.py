@@ -1,7 +1,5 @@
 """Finds the changes of states and owners between two completed readings. A missing answer is never a change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
 

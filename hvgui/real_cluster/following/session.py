@@ -13,8 +13,6 @@ Each piece of state has one thread that changes it. The session's thread has the
 moment that is shown run on the thread that every `ClusterSession` has for them, which has the `MomentSimulation`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Decides where a followed cluster is recorded, and stops if its name begins to lead to another cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from contextlib import nullcontext
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The thread of a followed session, on which all that changes its state runs, one function after the other."""
 
-from __future__ import annotations
-
 import enum
 import queue
 import threading

@@ -3,8 +3,6 @@
 The import numbers objects in the order of its file. The window keeps selections, graphs and open dialogs by ID.
 """
 
-from __future__ import annotations
-
 import operator
 import threading
 import types

@@ -1,7 +1,5 @@
 """Keeps the status of a followed session, and turns errors into sentences there."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from concurrent.futures import Future

@@ -1,7 +1,5 @@
 """The troubles that have had a notification, and the notification when each one ends. A lost connection is one too."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """Keeps what the window of a followed session shows, and sends it frames like those of a lab."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.records.changes import Changes, ClusterRecord

@@ -1,7 +1,5 @@
 """Assembles light readings from the script's answers, which have different ages, or are missing."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from math import isnan, nan

@@ -1,7 +1,5 @@
 """Runs the collector script on threads of its own. Its results are delivered just before the next light reading."""
 
-from __future__ import annotations
-
 import logging
 import threading
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Names the cause and the remedy when a cluster can't be read."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

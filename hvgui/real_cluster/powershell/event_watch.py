@@ -4,8 +4,6 @@ Each reading opens a remote shell, so a node's logs are usually read every five 
 in the cluster, they are read more often, because they then have its cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgspec

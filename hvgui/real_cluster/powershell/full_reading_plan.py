@@ -1,7 +1,5 @@
 """When the collector runs on a followed cluster. It costs the nodes about a second for each VM, so it runs rarely."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What light readings tell of a guest: its heartbeat, its IP addresses, and since when its VM has been running."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.guest_report import GuestHeartbeat, guest_addresses

@@ -3,8 +3,6 @@
 Light readings need them to match their rows, and asking WMI for them would cost a query for each VM.
 """
 
-from __future__ import annotations
-
 import re
 
 import msgspec

@@ -1,7 +1,5 @@
 """Takes the sample of the load from light readings, so that the collector needn't stop to measure it again."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from math import isnan
 from statistics import median

@@ -1,7 +1,5 @@
 """Makes a minimal inventory, the outline, from the first light reading, so that the window can open at once."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime

@@ -3,8 +3,6 @@
 The cluster gives short names. From another DNS domain only the full name works, and elsewhere only the short one.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """When each node last booted. It's worked out from the uptime, so a node's clock needn't be right."""
 
-from __future__ import annotations
-
 from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 

@@ -1,7 +1,5 @@
 """Turns a node's raw performance counters, which are running totals, into rates."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from math import isnan, nan

@@ -1,7 +1,5 @@
 """Turns a node's rows of jobs into readings, with times by our clock, pass counters, and blackouts from the log."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace

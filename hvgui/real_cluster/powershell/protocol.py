@@ -3,8 +3,6 @@
 A row's fields are WMI's properties. The script leaves out nulls, and writes moments and spans as milliseconds.
 """
 
-from __future__ import annotations
-
 import enum
 import json
 import re

@@ -1,7 +1,5 @@
 """Finds the cause and the remedy of a failed query by its error number and category, as Windows translates its text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.gaps import AccessBarrier

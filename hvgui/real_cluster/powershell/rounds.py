@@ -1,7 +1,5 @@
 """The pace of light readings: a round asks every computer for what is due, waits a little, and ends with a reading."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The process in which Watch-HvguiCluster.ps1 runs, and the threads that keep its pipes from blocking anything."""
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import subprocess

@@ -1,7 +1,5 @@
 """Keeps track of the script's questions: which are open, which may be repeated, and which answers still count."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import msgspec

@@ -3,8 +3,6 @@
 The script only runs queries. All decisions are made here, on one thread, which takes lines and results from an inbox.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import queue

@@ -3,8 +3,6 @@
 The rounds and the assembler see such a host as a cluster of one node that has no roles.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

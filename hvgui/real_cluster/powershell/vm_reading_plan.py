@@ -1,7 +1,5 @@
 """When the collector reads single VMs of a followed cluster: for a step, a new VM or a new role."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from hvgui.exchange.inventory.collector import CollectorOptions

@@ -1,7 +1,5 @@
 """The queries of Watch-HvguiCluster.ps1, and what hvgui can't show without each."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 A clustered VM has two states that can disagree: that of its cluster role, and that in Hyper-V's summary of the VM.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 Its true speeds differ from those that forecasts assume, as on a real cluster, so that calibration has an effect.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord

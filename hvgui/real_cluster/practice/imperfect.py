@@ -1,7 +1,5 @@
 """The imperfect practice cluster: 400 VMs on hard disks, with what gets in a step's way on a real one."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord

@@ -1,7 +1,5 @@
 """Plays the administrator's part of a patch night on the practice cluster: installs updates, and restarts a node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.values.ids import NodeId

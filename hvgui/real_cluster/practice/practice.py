@@ -1,7 +1,5 @@
 """The practice cluster: a simulation that is read in real time, like a real cluster."""
 
-from __future__ import annotations
-
 import logging
 import queue
 import threading

@@ -4,8 +4,6 @@ Each episode is a generator that yields the seconds to wait. It picks a VM or a 
 is refused, and reverts its changes at the end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from itertools import count
 from random import Random

@@ -1,7 +1,5 @@
 """A simulation that can only be seen through readings, which tell what a real cluster would tell and no more."""
 
-from __future__ import annotations
-
 import uuid
 from datetime import datetime, timedelta, timezone
 

@@ -3,8 +3,6 @@
 Each new disk has a job of its own. The first half of a copy is its export. An import has no job, as in Hyper-V.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import accumulate
 

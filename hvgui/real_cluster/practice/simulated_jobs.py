@@ -1,7 +1,5 @@
 """The tasks of a simulation as Hyper-V's jobs, its counters and its event log would show them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container
 from itertools import count
 

@@ -1,7 +1,5 @@
 """Has the cluster read again after a step has failed, and records what its checks and Windows' logs then show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 

@@ -1,7 +1,5 @@
 """Keeps the steps that were sent: records each answer and end at once, and settles them by the readings."""
 
-from __future__ import annotations
-
 import queue
 from collections.abc import Callable, Collection, Iterable, Sequence
 from itertools import takewhile

@@ -4,8 +4,6 @@ Only states are polled. The settings that a confirmation would otherwise compare
 A drain depends on the pool, on Cluster-Aware Updating and on all VMs of its node, so it waits for a full reading.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 Its output is a file, so the step goes on undisturbed if hvgui ends meanwhile, and the next hvgui finds its result.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

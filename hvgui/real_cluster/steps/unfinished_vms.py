@@ -1,7 +1,5 @@
 """Finds the VM that a failed New VM has left behind, and words what it still lacks."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Drawbacks of a node as the target of a migration, apart from its free capacity."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

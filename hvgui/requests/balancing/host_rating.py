@@ -9,8 +9,6 @@ least half free gets five stars. When packing, the node that is fullest afterwar
 stays free.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 from collections import Counter

@@ -1,7 +1,5 @@
 """What is said about a VM, a volume or a link that was down when its real cluster was read, for no known reason."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine

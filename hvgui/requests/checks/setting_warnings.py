@@ -1,7 +1,5 @@
 """Warns of what Health would find a moment after a setting. Each warning asks Health's rule before and after it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import combinations
 

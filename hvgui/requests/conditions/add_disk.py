@@ -1,7 +1,5 @@
 """The conditions of Add disk. `ADD_DISK` at the end is the table, and the functions before it fill its rows."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.requests.checks.disks.disk_plan import ExistingDisk, NewDisk, PassThroughDisk

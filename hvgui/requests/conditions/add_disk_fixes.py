@@ -1,7 +1,5 @@
 """The remedies that hvgui can apply when a condition of Add disk doesn't hold."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Evaluates the conditions of a job for one request, and finds the fixes for its problems."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 from collections import Counter

@@ -1,7 +1,5 @@
 """The conditions of taking a checkpoint."""
 
-from __future__ import annotations
-
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.core.problems import FILLS_VOLUME
 from hvgui.requests.findings.blind_spots import LOGGED_ERROR

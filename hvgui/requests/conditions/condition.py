@@ -4,8 +4,6 @@ A condition decides nothing itself. The request's `check` does, so that every pl
 names the problems that belong to it, and may offer a fix. It is unknown if a check for one of them couldn't run.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass

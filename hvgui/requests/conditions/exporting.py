@@ -1,7 +1,5 @@
 """The conditions of Export."""
 
-from __future__ import annotations
-
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.vms.import_and_clone import RecordExport
 

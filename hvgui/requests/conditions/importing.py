@@ -1,7 +1,5 @@
 """The conditions of Import, which also copies a VM of the cluster."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

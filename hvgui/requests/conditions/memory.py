@@ -1,7 +1,5 @@
 """The conditions of Dynamic Memory. `checks/memory_checks.py` and `memory_warnings.py` decide on them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

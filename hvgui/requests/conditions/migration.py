@@ -1,7 +1,5 @@
 """The conditions of Migrate."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.vm_hardware import is_imported

@@ -1,7 +1,5 @@
 """The fixes for the problems of a migration. One that would itself be refused isn't offered."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The conditions of Move storage."""
 
-from __future__ import annotations
-
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.core.problems import FILLS_VOLUME
 from hvgui.requests.migration.moved_parts import NEEDS_WHOLE_VM

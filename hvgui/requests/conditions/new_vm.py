@@ -1,7 +1,5 @@
 """The conditions of New VM."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.core.problems import FILLS_VOLUME

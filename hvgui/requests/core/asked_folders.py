@@ -5,8 +5,6 @@ one into an expression: `'<folder on HV2>\DC1'` becomes `($FolderOnHV2.TrimEnd('
 later steps that only use such files. Comments keep the stand-in, which tells a person as much.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -4,8 +4,6 @@ Source: "Supported operations for Azure Local VMs" (azure-stack-docs, October 20
 manages it, so this is a warning for every VM of such a cluster.
 """
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.cluster import Cluster

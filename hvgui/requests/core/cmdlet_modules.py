@@ -5,8 +5,6 @@ and runbooks are written with short names, and `qualified` is applied where thei
 own cmdlets, such as Where-Object, keep their names.
 """
 
-from __future__ import annotations
-
 from hvgui.requests.core.cmdlet_renaming import with_cmdlets_renamed
 
 _NOUNS = {

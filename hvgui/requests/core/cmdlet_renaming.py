@@ -1,7 +1,5 @@
 """Finds the commands in PowerShell, outside its strings and comments, and gives them other names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

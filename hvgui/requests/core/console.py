@@ -4,8 +4,6 @@ A console runs pasted lines one by one. It goes on after an error, and answers a
 statements only leave the program as one block, which the console reads to its end before it runs any of it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -5,8 +5,6 @@ A check reports such a refusal as a `GuessedRefusal`, together with another valu
 the new assumption. What the cluster does by itself, such as a drain, keeps to the present values: see `obstacles`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from hvgui.cluster.cluster import Cluster

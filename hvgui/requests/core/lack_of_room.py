@@ -1,7 +1,5 @@
 """The refusals for lack of memory or space. They keep the figures of their check, so that a picture can show those."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.rules.storage.volume_space import StoragePlace

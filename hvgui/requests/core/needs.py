@@ -3,8 +3,6 @@
 `findings/unknowns.py` joins both with what was read of a real cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 

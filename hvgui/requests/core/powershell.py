@@ -18,8 +18,6 @@ Rules that every command keeps:
 - Names that Windows translates, such as those of integration services and core groups, aren't used.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

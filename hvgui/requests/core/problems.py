@@ -1,7 +1,5 @@
 """Problems: why a request is refused or what to consider first, and how their messages name objects."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 from operator import attrgetter

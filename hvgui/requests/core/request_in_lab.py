@@ -1,7 +1,5 @@
 """A request together with the cluster that it was made for, from which its PowerShell can be written at any time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

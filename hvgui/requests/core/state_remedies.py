@@ -1,7 +1,5 @@
 """What brings a VM from its present state into the one that a request needs. Each first step would be accepted."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed

@@ -1,7 +1,5 @@
 """What a request declares about itself, so that no other module needs a list of requests."""
 
-from __future__ import annotations
-
 import enum
 
 

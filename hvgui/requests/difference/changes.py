@@ -1,7 +1,5 @@
 """Compares two records of a VM, and rates each difference."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 

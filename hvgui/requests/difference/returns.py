@@ -1,7 +1,5 @@
 """What the return to a checkpoint changes, for the dialog of Revert and Apply and for their forecast."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

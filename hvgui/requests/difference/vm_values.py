@@ -1,7 +1,5 @@
 """The state, settings, devices and checkpoints of a VM, as values that can be compared and shown."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator
 from datetime import datetime

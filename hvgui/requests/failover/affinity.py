@@ -1,7 +1,5 @@
 """Requests on affinity and anti-affinity rules, which keep VMs together or apart."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 

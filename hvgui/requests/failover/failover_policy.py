@@ -1,7 +1,5 @@
 """Requests on a VM's owners, failover and failback policy, and the group sets that order the starts of VMs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from typing import ClassVar

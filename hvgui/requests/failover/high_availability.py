@@ -1,7 +1,5 @@
 """Gives a VM a role in the cluster, which then moves it and fails it over, and refreshes that role."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Requests on compute resiliency: how long VMs stay with an isolated node, and nodes that are quarantined."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """How often a VM may fail over before the cluster leaves it failed."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import members

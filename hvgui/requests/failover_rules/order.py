@@ -5,8 +5,6 @@ fewest VMs first. From 2016 on, these others are first sorted by site: that of t
 cluster's preferred site, and its current site.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import partial
 

@@ -4,8 +4,6 @@ The failover and its prediction (`restarts`) both decide with this. A VM that is
 that it makes room for is its *receiver*.
 """
 
-from __future__ import annotations
-
 import enum
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence

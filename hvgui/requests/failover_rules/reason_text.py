@@ -1,7 +1,5 @@
 """The text for each reason of a verdict. It is only displayed: decisions use the codes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 
 from hvgui.cluster.cluster import Cluster

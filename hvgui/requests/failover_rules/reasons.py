@@ -3,8 +3,6 @@
 Decisions rest on the codes. `str` gives the words, which are only made here.
 """
 
-from __future__ import annotations
-
 import enum
 from functools import cached_property
 

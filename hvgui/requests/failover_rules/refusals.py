@@ -1,7 +1,5 @@
 """The checks that decide whether a node can host a failed VM. `reasons.py` has their codes and words."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

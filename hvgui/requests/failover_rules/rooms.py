@@ -8,8 +8,6 @@ A round takes no time, and nothing happens in it except that VMs are placed or b
 stay as they are. The caller says where something has changed, with `reread` and `reread_reclaimable`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 

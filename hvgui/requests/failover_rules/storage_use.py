@@ -4,8 +4,6 @@ It reads the disks of the VMs that fail or that may give way, the space for thei
 are from which they boot. See `cluster/rules/similar_states.py`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import NamedTuple

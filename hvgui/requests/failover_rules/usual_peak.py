@@ -4,8 +4,6 @@ Loads are added hour by hour before the peak is taken, because the peaks of VMs 
 processor time, and the memory that guests with Dynamic Memory want then.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
 from functools import cached_property, lru_cache

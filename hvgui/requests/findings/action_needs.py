@@ -1,7 +1,5 @@
 """The facts that each action of a request rests on: those of Health's checks, and those of the checks of requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 `_BLIND_SPOTS` at the end is the one table. A request has no list of its own: it only says what it does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Tells the warnings that advise against a request from those that only describe its price."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.harm_answer import WRITES_TO_PARENT
 from hvgui.requests.checks.disks.needed_files import CHANGES_PARENT, IMAGE_IN_USE
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ

@@ -1,7 +1,5 @@
 """Findings on the drives of a pool: those that fail, too few copies on them, and too little space."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 What differs between kinds of fault is in their `FaultRule`, in the catalogue of `cluster/rules/health`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The finding on a drive whose file system isn't suited to virtual disks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The findings on gaps: facts that weren't read from a real cluster, and faults whose effect the lab can't tell."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Finds the gaps of an imported cluster that concern what some checks need, each cut down to their objects."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 

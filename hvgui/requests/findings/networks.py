@@ -1,7 +1,5 @@
 """Which cluster networks a request sends its data over, and the findings on the addresses of their adapters."""
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Iterator
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Findings on nodes that follow from their own records: another system drive, missing updates, a failed drain."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Findings on the certificates with which Hyper-V Replica signs in."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

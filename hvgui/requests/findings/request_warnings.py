@@ -6,8 +6,6 @@ warns too: living with a risk doesn't make an action safe. Only logged errors ca
 know that they are over. A check that couldn't run is joined in `unknowns.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 

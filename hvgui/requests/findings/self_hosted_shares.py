@@ -1,7 +1,5 @@
 """Findings on VMs with files on a share of the cluster's own nodes or VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

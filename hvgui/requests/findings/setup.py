@@ -3,8 +3,6 @@
 Health has them from Validate, under the same keys.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -4,8 +4,6 @@ A fact that couldn't be read gives a warning, which makes the answer unknown: `u
 or can't be seen from here, is only counted: `not_checked`. Neither ever refuses a request.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

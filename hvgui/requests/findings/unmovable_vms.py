@@ -3,8 +3,6 @@
 The parameter `stays_offline` says whether the VM would stay offline after a failure of its node.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Sequence
 

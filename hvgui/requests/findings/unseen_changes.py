@@ -3,8 +3,6 @@
 The table in `blind_spots.py` says which action has which of these.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

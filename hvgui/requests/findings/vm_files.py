@@ -1,7 +1,5 @@
 """Findings on the files of VMs: damaged and long chains, missing discs, and local folders."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

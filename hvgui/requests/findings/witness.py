@@ -1,7 +1,5 @@
 """Findings on a witness that has failed, or that depends on the cluster itself."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from hvgui.cluster.cluster import Cluster

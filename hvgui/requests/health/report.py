@@ -3,8 +3,6 @@
 The Health tab, `hvgui health`, its report and `Lab.health` show these records, and have no sentences of their own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

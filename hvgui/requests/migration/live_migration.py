@@ -1,7 +1,5 @@
 """Live migration: the requests that move a running VM to another node, and cancel a migration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Says what storage migrations leave: VMs that need several volumes, and what stays on a volume that they relieve."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

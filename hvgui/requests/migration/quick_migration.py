@@ -1,7 +1,5 @@
 """Quick migration and offline move: requests that save or shut down a VM and move it to another node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

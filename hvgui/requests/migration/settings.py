@@ -1,7 +1,5 @@
 """The request that sets how the cluster migrates VMs: performance option, simultaneous migrations, bandwidth limit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar
 

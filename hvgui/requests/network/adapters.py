@@ -1,7 +1,5 @@
 """Requests that connect, add and remove the network adapters of a VM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Requests that add, change and remove virtual switches on some nodes or on all."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import ClassVar
 

@@ -5,8 +5,6 @@ Stopping the service of a volume's coordinator without a drain can block the vol
 one has to be resumed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

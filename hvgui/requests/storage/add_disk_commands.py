@@ -1,7 +1,5 @@
 """The PowerShell that adds disks to a VM. Files come first, so that a failure there leaves the VM as it is."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """What the checks of Add disk rest on."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.gaps import Topic
 from hvgui.requests.core.needs import STATES, Facts
 

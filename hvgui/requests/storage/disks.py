@@ -1,7 +1,5 @@
 """Requests that add and remove a VM's disks and controllers, and delete disk files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 

@@ -4,8 +4,6 @@ While the VM runs, that takes Windows Server 2012 R2, a VHDX file and a SCSI con
 Disk Resizing Overview"). A file that others depend on must keep its size (Microsoft, "ExpandVirtualDisk function").
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 

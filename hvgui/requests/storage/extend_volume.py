@@ -3,8 +3,6 @@
 The steps for a pool are those of Microsoft's "Extending volumes in Storage Spaces Direct".
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """Requests on disks inside a running guest, as its Disk Management offers them."""
 
-from __future__ import annotations
-
 import re
 from typing import ClassVar
 

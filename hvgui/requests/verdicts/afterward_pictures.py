@@ -1,7 +1,5 @@
 """Gives the answers of Afterward their pictures, from the same sums that have decided them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

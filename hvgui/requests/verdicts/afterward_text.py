@@ -1,7 +1,5 @@
 """Puts the difference that a job makes to a margin into words, as an `AfterwardAnswer`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from itertools import islice

@@ -3,8 +3,6 @@
 The N-1 rule and the trials only follow what a failure stops. Alone, they would say that all VMs restart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -4,8 +4,6 @@ The `state_` functions put verdicts into words, as a `StatedVerdict`. The `_stat
 assessment. A "place" is a site, a rack or a chassis.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

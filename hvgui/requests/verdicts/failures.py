@@ -8,8 +8,6 @@ they want at their usual peak (`UsualPeak`), what else the failure costs, and wh
 depends only on the cluster and the question, never on what was asked before.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import combinations, islice

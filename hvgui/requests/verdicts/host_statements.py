@@ -4,8 +4,6 @@ They say whether there is memory for the VMs that are off, whether a drive can f
 restart. As in a cluster's verdict, what is known to be bad comes before what isn't known.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace

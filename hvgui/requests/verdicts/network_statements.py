@@ -1,7 +1,5 @@
 """Statements on the networks: VMs without one, links that are down, and partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Statements on the nodes: their state, their load, and their votes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The verdicts are those of `FailureVerdicts` for the cluster with the VM there. I
 target and failing node would take too long, so sums first filter out the failures for which the VM changes nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 

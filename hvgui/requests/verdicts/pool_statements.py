@@ -1,7 +1,5 @@
 """Statements on Storage Spaces Direct: health, drives, space, reserve, and the failures that volumes survive."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 

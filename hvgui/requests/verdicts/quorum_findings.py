@@ -1,7 +1,5 @@
 """Findings on clusters that have too few votes by design: one node, or no witness."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import combinations
 

@@ -1,7 +1,5 @@
 """Statements on SANs, LUNs, paths and volumes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 A gap here costs a check mark, and never a warning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

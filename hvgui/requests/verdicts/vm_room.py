@@ -8,8 +8,6 @@ failure, such as a VM with a local disk. Obstacles are reported, and the count i
 told from a lack of capacity by trying the failure on a "roomy" copy, whose nodes have unlimited memory and processors.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence

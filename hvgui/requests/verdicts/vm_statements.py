@@ -1,7 +1,5 @@
 """Statements on the VMs: those that are unavailable, lost clients, and broken placement rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.cluster import Cluster

@@ -4,8 +4,6 @@ If Import-VM can't copy one file, it deletes from the export those that it has a
 nothing if its source of disks is written exactly like their destination.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.values.windows_paths import is_on_share, plain_path

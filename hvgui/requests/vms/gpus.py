@@ -1,7 +1,5 @@
 """Requests that add graphics processors (GPUs) to nodes, assign them to VMs, and release them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """What the checks of an import or a copy rest on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -10,8 +10,6 @@
 Runbooks and real steps check more before they begin: see `exchange/runbook/guards/import_guards.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -6,8 +6,6 @@ Resume from Paused (and Paused-Critical without room); Delete saved state from S
 Turn off also ends a start or a shutdown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """The request for memory settings that a running VM only gets between a shutdown and a start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

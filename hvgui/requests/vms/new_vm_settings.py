@@ -3,8 +3,6 @@
 On Windows 10 and 11, a new VM has Dynamic Memory and automatic checkpoints, and on a server it doesn't.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

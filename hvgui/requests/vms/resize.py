@@ -1,7 +1,5 @@
 """The request for another size of a running VM, which it only gets between a shutdown and a start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace

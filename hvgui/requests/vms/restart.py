@@ -1,7 +1,5 @@
 """The request that shuts a guest down and starts it again. Unlike a reset, that loses nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

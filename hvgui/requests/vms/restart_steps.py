@@ -1,7 +1,5 @@
 """The one description of a restart. The lab's run, the real steps, the copied PowerShell and the runbook follow it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

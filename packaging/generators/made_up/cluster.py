@@ -1,7 +1,5 @@
 """What a made-up cluster consists of."""
 
-from __future__ import annotations
-
 import enum
 import uuid
 from dataclasses import dataclass, field

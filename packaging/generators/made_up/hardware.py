@@ -1,7 +1,5 @@
 """What the collector reads from version 3.2 on: slots of DVD drives, controllers, guests' systems and NUMA nodes."""
 
-from __future__ import annotations
-
 from made_up.cluster import MIB, Host, Json, Vm
 
 WINDOWS = "Windows Server 2022 Standard"

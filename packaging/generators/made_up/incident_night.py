@@ -1,7 +1,5 @@
 """Windows' logs of a night in which several things go wrong in the inherited cluster. The events are made up."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """How busy the VMs and nodes of a made-up cluster are at any moment."""
 
-from __future__ import annotations
-
 import zlib
 from datetime import datetime
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The sections of an inventory that the collector measures: samples, history and past migrations."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta

@@ -3,8 +3,6 @@
 Nothing here comes from hvgui's engine. An administrator works by hand, so there are pauses between the steps.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import dataclass, field

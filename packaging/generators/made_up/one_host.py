@@ -1,7 +1,5 @@
 """Two made-up hosts without a cluster, as the collector reads them: an office's server, and a Windows 11 desktop."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta, timezone
 from typing import NamedTuple
 

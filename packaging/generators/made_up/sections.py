@@ -1,7 +1,5 @@
 """The sections of an inventory that describe how a cluster is set up."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 

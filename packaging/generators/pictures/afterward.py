@@ -1,7 +1,5 @@
 """The picture of what a job leaves behind."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.afterward import RowTopic
 from hvgui.cluster.values.units import GIB

@@ -1,7 +1,5 @@
 """The first picture of the guide: the window with its tree, the list of VMs, and the menu of one of them."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPoint
 
 from hvgui.cluster.values.units import nanoseconds

@@ -1,7 +1,5 @@
 """The picture of Create lab."""
 
-from __future__ import annotations
-
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from pictures.scene import Scene
 

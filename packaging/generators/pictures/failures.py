@@ -1,7 +1,5 @@
 """The pictures of the pages on failures, nodes and networks."""
 
-from __future__ import annotations
-
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog

@@ -1,7 +1,5 @@
 """The pictures of a followed cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

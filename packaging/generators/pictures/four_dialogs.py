@@ -1,7 +1,5 @@
 """The animation that opens the README: from the overview to each of the four dialogs, and each of them at work."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from PySide6.QtCore import QPoint, QRect, QSize, Qt

@@ -1,7 +1,5 @@
 """The pictures of a VM in an imported cluster: where its values come from, and what a revert would discard."""
 
-from __future__ import annotations
-
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from pictures.scene import Scene

@@ -1,7 +1,5 @@
 """The picture of a node's page."""
 
-from __future__ import annotations
-
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import node_ref
 from pictures.scene import Scene

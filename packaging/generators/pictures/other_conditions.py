@@ -1,7 +1,5 @@
 """The picture of Try other conditions, in the dialog of a live migration."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.experiment.scales import LINK_SPEEDS

@@ -3,8 +3,6 @@
 Browsers play it. The guide's viewer, like every program that only knows plain PNG, shows a still from the middle.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from itertools import pairwise

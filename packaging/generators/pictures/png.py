@@ -1,7 +1,5 @@
 """Writes stills and animations as PNG files with a palette, which halves the size of pictures of text."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 from pathlib import Path

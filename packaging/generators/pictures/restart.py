@@ -1,7 +1,5 @@
 """The picture of VMs that restart in turn."""
 
-from __future__ import annotations
-
 from hvgui.gui.model.objects import vm_ref
 from pictures.scene import Scene
 

@@ -1,7 +1,5 @@
 """The running program, with what a scene needs to operate it and take its pictures."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable
 from pathlib import Path

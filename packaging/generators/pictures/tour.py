@@ -1,7 +1,5 @@
 """The pictures of the tour: the telling step of each chapter."""
 
-from __future__ import annotations
-
 from unittest import mock
 
 from PySide6.QtCore import QRect, QSize

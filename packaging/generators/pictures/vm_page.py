@@ -1,7 +1,5 @@
 """The picture of the window with a VM's page, whose graphs mark what has happened to it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.model.objects import vm_ref

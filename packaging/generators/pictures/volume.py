@@ -1,7 +1,5 @@
 """The picture of a volume's page."""
 
-from __future__ import annotations
-
 from hvgui.gui.model.objects import Kind, Ref
 from pictures.scene import Scene
 

@@ -1,7 +1,5 @@
 """Generates the guide's section on each command from its arguments and its help."""
 
-from __future__ import annotations
-
 import argparse
 import re
 import textwrap

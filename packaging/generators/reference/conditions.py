@@ -1,7 +1,5 @@
 """The tables of the conditions of the jobs on VMs."""
 
-from __future__ import annotations
-
 from hvgui.requests.conditions.checked import JOBS
 from hvgui.requests.conditions.condition import Handling
 from reference.table import markdown_table

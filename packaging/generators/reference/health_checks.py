@@ -1,7 +1,5 @@
 """The tables of what Health checks."""
 
-from __future__ import annotations
-
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECKS_BY_SUBJECT
 from reference.table import markdown_table

@@ -1,7 +1,5 @@
 """Generates the tables of an inventory's properties."""
 
-from __future__ import annotations
-
 from itertools import groupby
 
 from hvgui.cluster.rules.knowledge.gaps import QUESTIONS

@@ -1,7 +1,5 @@
 """Generates the guide's tables of JSON keys from the commands' help, whose form `hvgui/cli/json_keys.py` describes."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Generates the guide's tables of each release's limits, features and behavior, with their keys in `[profile]`."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Iterable, Sequence

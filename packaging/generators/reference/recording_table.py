@@ -1,7 +1,5 @@
 """A table of a scenario that records the keys that its reader asks for, and how the guide writes such a key."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Generates the guide's tables of requests. The keys of each request are recorded while its parser reads them."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from types import NoneType
 from typing import Any, get_args, get_origin

@@ -4,8 +4,6 @@ The keys and their formats are recorded while the program reads `_PROBES`, which
 groups them, and says what they mean.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import cache
 

@@ -4,9 +4,6 @@ pytest imports and collects once. Each mutant then gets a fork, in which the cod
 memory, so no file changes.
 """
 
-from __future__ import annotations
-import __future__
-
 import gc
 import os
 import pickle
@@ -78,7 +75,7 @@ def _compiled(mutant: Mutant, module: dict[str, Any]) -> FunctionType:
     if owner:
         source = f"class {owner}:\n{textwrap.indent(source, '    ')}"
     defined = dict(module)
-    exec(compile(source, "<mutant>", "exec", __future__.annotations.compiler_flag), defined)
+    exec(compile(source, "<mutant>", "exec"), defined)
     return vars(defined[owner])[name] if owner else defined[name]
 
 

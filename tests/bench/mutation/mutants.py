@@ -18,8 +18,6 @@ Many mutants just make the code raise an error. So the score also says how many 
 that change a condition, an operator or a number.
 """
 
-from __future__ import annotations
-
 import argparse
 import difflib
 import importlib.util

@@ -1,7 +1,5 @@
 """The mutation command tells a caught mutant from a survivor. These mutants are written out, so mutmut isn't needed."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

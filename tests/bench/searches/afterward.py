@@ -1,7 +1,5 @@
 """Counts how often the warnings on what a job leaves behind agree with what then happens in a tight lab."""
 
-from __future__ import annotations
-
 import argparse
 from collections import Counter
 from itertools import cycle, islice

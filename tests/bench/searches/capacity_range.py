@@ -3,8 +3,6 @@
 It needs only `trend_of` and `CapacityResource`, so PYTHONPATH can name the checkout of an earlier release.
 """
 
-from __future__ import annotations
-
 import argparse
 from statistics import median
 

@@ -5,8 +5,6 @@ also `--first 0`, `--processes 2`. Each run uses its number as the seed for its 
 With `--compare`, the failures of each run are repeated without shortcuts, and must give the same bits.
 """
 
-from __future__ import annotations
-
 import argparse
 import functools
 import multiprocessing

@@ -6,8 +6,6 @@ first `--less` inventories are also imported once for each query of the collecto
 essential part.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

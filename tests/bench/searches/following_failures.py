@@ -3,8 +3,6 @@
 tests/harness/real_cluster/followed_failures.py says what is compared with their truth.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

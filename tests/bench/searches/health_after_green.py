@@ -5,8 +5,6 @@ the request at the same moment. A request that does no harm stays, so that the l
 `--seed N --cases 60` repeats one lab. The exit code is 1 if a find isn't in `EXPECTED`.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import sys

@@ -7,8 +7,6 @@ each cluster is still opened, checked for every command and read again, but has 
 eighth of the tabs and dialogs.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

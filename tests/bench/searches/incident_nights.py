@@ -4,8 +4,6 @@ Run by hand: `python tests/bench/searches/incident_nights.py [--nights 300]`.
 tests/harness/answers/seeded_nights.py has the failures.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

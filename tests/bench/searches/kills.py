@@ -6,8 +6,6 @@ acknowledged command has to be in the journal, and every branch has to replay to
 rounds begin with a new lab. The exit code is 1 if anything was lost.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import os

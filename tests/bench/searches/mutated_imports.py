@@ -6,8 +6,6 @@ with limited memory and time scans each folder and imports its VMs. The result m
 the checks accept or refuse. The exit code is 1 after any other error, a crash, a timeout, or if anything was written.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import random

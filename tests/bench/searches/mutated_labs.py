@@ -9,8 +9,6 @@ file, and salvages it if it's refused. The result must be a lab or a LabError. T
 a crash or a timeout, if a file was left open, or if a refusal has changed it.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import hashlib

@@ -6,8 +6,6 @@ and where the others restart), that is counted. `every_place_agrees.py` compares
 each other.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import time

@@ -4,8 +4,6 @@ Run by hand: `python tests/bench/searches/random_runbooks.py`, also with `--sequ
 PowerShell 7. `tests/harness/runbooks/runbook_sequences.py` describes a sequence.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

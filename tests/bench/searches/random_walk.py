@@ -6,8 +6,6 @@ inventories. Each walk has the next seed, and the seed selects its lab and its f
 one of them again. `--imported` leaves out the made-up labs.
 """
 
-from __future__ import annotations
-
 import argparse
 import faulthandler
 import itertools

@@ -5,8 +5,6 @@ Run by hand: `python tests/bench/searches/runbook_nights.py`, also with `--every
 progress, and continued. With four nodes, that is done at every fifth of these moments.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

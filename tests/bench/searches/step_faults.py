@@ -7,8 +7,6 @@ steps' own scripts run on mocks, and only the points inside a script are tried. 
 wrong; tests/harness/real_cluster/faulty_steps.py says what that means.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import sys

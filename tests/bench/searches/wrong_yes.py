@@ -4,8 +4,6 @@ Run by hand: `python tests/bench/searches/wrong_yes.py` tries each bad value wit
 bad value. `--sample 5000 --seed 1` draws some of these cases.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

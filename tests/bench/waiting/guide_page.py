@@ -1,7 +1,5 @@
 """The table in the guide's page on speed. It names its rows itself, and `waits.py --write` fills in their times."""
 
-from __future__ import annotations
-
 import os
 import platform
 import re

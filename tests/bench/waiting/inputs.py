@@ -1,7 +1,5 @@
 """The labs and commands that `waits.py` times, built from a seed."""
 
-from __future__ import annotations
-
 import random
 import uuid
 from datetime import UTC, datetime, timedelta

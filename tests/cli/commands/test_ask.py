@@ -1,7 +1,5 @@
 """`hvgui ask`: every request of the window, on the command line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`hvgui balance`: showing a plan changes nothing, and an applied plan is saved in the lab."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

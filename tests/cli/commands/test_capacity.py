@@ -1,7 +1,5 @@
 """`hvgui capacity` and `Lab.capacity`: the text, the JSON, the report and bad input."""
 
-from __future__ import annotations
-
 import json
 from datetime import date
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`hvgui collect` with a mock for PowerShell, and `hvgui inventory` on its output."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The text and JSON output of `hvgui compare-measured`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

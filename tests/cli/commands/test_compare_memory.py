@@ -1,7 +1,5 @@
 """`hvgui compare-measured` with readings of Dynamic Memory, and the counts that the guide gives."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`hvgui compare-measured` with published times of Hyper-V, and the figures that the guide and the README give."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`hvgui follow`, on the practice cluster and on sources that the tests move. None of them contacts a computer."""
 
-from __future__ import annotations
-
 import json
 import math
 import signal

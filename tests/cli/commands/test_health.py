@@ -1,7 +1,5 @@
 """`hvgui health`: its text, JSON, report and exit codes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

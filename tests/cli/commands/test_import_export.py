@@ -1,7 +1,5 @@
 """`hvgui export` and `hvgui import`, with text and JSON output."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """No result gives the number of clients that an import has made up."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

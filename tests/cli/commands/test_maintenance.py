@@ -1,7 +1,5 @@
 """`hvgui maintenance` and `Lab.plan_maintenance`: options by name, results, files, and ways out that can be typed."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Regression tests for tables and VM descriptions that were misread, with minimal files in tests/data/tables."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

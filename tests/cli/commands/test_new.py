@@ -1,7 +1,5 @@
 """`hvgui new` creates labs of any size, and the command that Create lab copies creates the same lab."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`hvgui report`, on mornings of the practice cluster. It only sends to servers of these tests."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`hvgui inventory` for tables: the plan as text and as JSON, and invalid input."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

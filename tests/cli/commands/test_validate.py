@@ -1,7 +1,5 @@
 """`hvgui validate`: verdicts, files and exit codes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The actions of `hvgui vhd`."""
 
-from __future__ import annotations
-
 import json
 from itertools import pairwise
 from pathlib import Path

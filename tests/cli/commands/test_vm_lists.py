@@ -1,7 +1,5 @@
 """`hvgui inventory` with the lists in tests/data/vm_lists, each of which was misread once."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`hvgui whatif`: its output, reports and exit codes."""
 
-from __future__ import annotations
-
 import html
 import json
 import re

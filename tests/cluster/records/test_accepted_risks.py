@@ -1,7 +1,5 @@
 """An accepted risk only hides its finding until that gets worse."""
 
-from __future__ import annotations
-
 from itertools import product
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks

@@ -1,7 +1,5 @@
 """Every event that the engine can log has an explanation, and no other event has one."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The walks through a tree of checkpoints end, even if it isn't a tree."""
 
-from __future__ import annotations
-
 from itertools import product
 
 from hvgui.cluster.records.snapshots import Snapshot, checkpoints_below, descendants, shown_parent

@@ -1,7 +1,5 @@
 """Platform profiles: the values that administrators know by heart."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES, profile_named

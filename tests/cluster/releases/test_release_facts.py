@@ -1,7 +1,5 @@
 """How each release handles failures. Each test names the fact from Microsoft's documentation that it checks."""
 
-from __future__ import annotations
-
 from itertools import combinations, permutations
 
 import msgspec

@@ -1,7 +1,5 @@
 """Limits and defaults of each release as Microsoft documents them; each test names the fact."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.releases.profiles import PROFILES, Transport

@@ -1,7 +1,5 @@
 """The order of the answers on what a job leaves behind, and which of them speaks for another."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Each fact of a job's harm has its place on the one scale."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

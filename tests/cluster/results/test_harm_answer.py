@@ -1,7 +1,5 @@
 """One function gives every job's answer its color and its headline."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

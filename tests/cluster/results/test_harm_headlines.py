@@ -1,7 +1,5 @@
 """Which reason leads a job's answer, and how its harm is worded before and after the job."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The words of an account say "about" for estimates, and never call fine what isn't known."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The limits and rungs by which a margin counts as worse."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 

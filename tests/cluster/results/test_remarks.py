@@ -1,7 +1,5 @@
 """When two remarks are the same, and what becomes of a sentence that a remark displaces."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

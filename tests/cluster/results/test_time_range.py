@@ -1,7 +1,5 @@
 """How a range and the blackout of a real cluster are written."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The forecast of a watched night's end."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.watched_night import LastNode, Turn, WatchedNight
 from hvgui.cluster.results.watched_night_times import outlook_of
 from tests.harness.real_cluster.patch_night import made_up_plan

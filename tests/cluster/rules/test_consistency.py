@@ -1,7 +1,5 @@
 """Impossible clusters are detected and explained, and valid ones are accepted."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import msgspec

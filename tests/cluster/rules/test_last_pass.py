@@ -1,7 +1,5 @@
 """The cause of a long blackout is the one that the bars of the passes show."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """How many published times of storage jobs lie in the ranges that hvgui gives before it knows the storage."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Which nodes have the witness, the votes and quorum, and what fails together: each condition on its own."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

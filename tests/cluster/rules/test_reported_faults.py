@@ -1,7 +1,5 @@
 """Only what a heartbeat has said ends with the boot of its guest."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.gaps import BadState, ReportedFault

@@ -1,7 +1,5 @@
 """States that only differ in disk files share their answers, and each gets the same ones as it would alone."""
 
-from __future__ import annotations
-
 import pickle
 from random import Random
 

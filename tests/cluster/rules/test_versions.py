@@ -1,7 +1,5 @@
 """A cluster that is converted to another release has that release's features, and none of the previous one."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

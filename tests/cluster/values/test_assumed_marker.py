@@ -1,7 +1,5 @@
 """The mark of an assumed figure."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 
 

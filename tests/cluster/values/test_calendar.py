@@ -1,7 +1,5 @@
 """The weekdays and dates of a lab's clock."""
 
-from __future__ import annotations
-
 from datetime import date, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """Lists of names, and unique names."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.names import list_names, unique_name
 
 

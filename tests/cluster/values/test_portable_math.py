@@ -1,7 +1,5 @@
 """The simulation doesn't depend on the system's math library."""
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

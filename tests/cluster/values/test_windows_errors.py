@@ -1,7 +1,5 @@
 """The table of Windows' errors, and how codes are found in texts of any language."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Windows paths are taken apart in the same way with and without the prefix for long paths."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Comparison with Ganeti's hbal: on the same data, our score is no worse and needs no more moves."""
 
-from __future__ import annotations
-
 import csv
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """VM load balancing of 2016 and later: nothing moves until a node is above its limit."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

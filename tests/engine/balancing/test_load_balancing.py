@@ -1,7 +1,5 @@
 """Load balancing: recommendations give reasons, migrations help, and VMs don't move back and forth."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

@@ -1,7 +1,5 @@
 """Plans that the engine runs: no step is refused or fails, and the forecasts hold."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, example, given, settings
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Power optimization: nodes that aren't needed are turned off, and are on again in time."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

@@ -1,7 +1,5 @@
 """Power optimization with failures: a node can fail in any phase, and every VM still finds a node."""
 
-from __future__ import annotations
-
 from functools import cache
 from itertools import pairwise
 from random import Random

@@ -1,7 +1,5 @@
 """The five-minute average of the cluster's balancer is that of the loads which the nodes really had."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

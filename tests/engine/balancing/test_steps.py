@@ -1,7 +1,5 @@
 """Single steps of balancing: each move is the best one, rounds are feasible, and N-1 capacity is right."""
 
-from __future__ import annotations
-
 import itertools
 
 import numpy as np

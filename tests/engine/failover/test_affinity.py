@@ -1,7 +1,5 @@
 """Affinity rules between VMs and Cluster Shared Volumes, and moves that ignore rules."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

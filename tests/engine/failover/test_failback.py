@@ -2,8 +2,6 @@
 failback window.
 """
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

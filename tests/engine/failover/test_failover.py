@@ -1,7 +1,5 @@
 """Failover: how long it takes to detect a crash, where VMs restart, in which order, and which have to wait."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

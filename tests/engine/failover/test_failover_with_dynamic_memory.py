@@ -1,7 +1,5 @@
 """From 2012 on, VMs with dynamic memory release memory for VMs that fail over, but no more than is needed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Sites, racks and chassis: what fails together, where VMs restart, and how they follow their storage."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Sets of VMs start in order when the cluster restarts them."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

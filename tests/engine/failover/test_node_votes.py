@@ -1,7 +1,5 @@
 """Nodes whose quorum vote an administrator has removed."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.quorum import QuorumModel, Tally
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import quorum_status

@@ -1,7 +1,5 @@
 """Preemption, from 2012 on: after a failure, lower-priority VMs make room for a VM that doesn't fit anywhere."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

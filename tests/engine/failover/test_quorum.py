@@ -1,7 +1,5 @@
 """Membership: partitions, lost and forced quorum, hung services and lost heartbeats. No VM ever runs twice."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import msgspec

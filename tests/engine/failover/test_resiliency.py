@@ -1,7 +1,5 @@
 """Compute and storage resiliency of 2016 and later: isolated and quarantined nodes, and what happens to their VMs."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

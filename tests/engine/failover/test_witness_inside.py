@@ -1,7 +1,5 @@
 """A file share witness on one of the cluster's own VMs or nodes: the simulation, the N-1 rule and the checks agree."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Jobs that each have room alone, but not together or not at their end."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

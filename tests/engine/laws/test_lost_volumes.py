@@ -1,7 +1,5 @@
 """If a volume is taken away, the VMs that the answer has named are those that are affected."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

@@ -1,7 +1,5 @@
 """The laws of memory: none is handed out twice, and a job that has ended holds none. Maximums may be overcommitted."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from tests.harness.engine.crowded_runs import EACH_RUN, crowded_run
 

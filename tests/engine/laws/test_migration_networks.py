@@ -1,7 +1,5 @@
 """The laws of migration networks: no link, limit or slot is handed out twice, and an ended job holds none."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from hvgui.cluster.records.tasks import TaskKind, TaskState

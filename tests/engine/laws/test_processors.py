@@ -1,7 +1,5 @@
 """The laws of processors: their time and their reserves aren't handed out twice. Virtual ones may be overcommitted."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent

@@ -1,7 +1,5 @@
 """A job holds memory and space from its beginning until its VM takes them over, and not one event longer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 

@@ -4,8 +4,6 @@ Dynamic disks may be overcommitted: only what their files take counts. Cases tha
 `test_contested_room.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """No job is faster than its hardware: the laws of everything that reads or writes files."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

@@ -1,7 +1,5 @@
 """No job saves a VM for which Save itself is refused."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import pytest

@@ -1,7 +1,5 @@
 """A migration's messages only ask about the VMs whose memory may be assumed, and have the same marks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

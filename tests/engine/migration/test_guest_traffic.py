@@ -1,7 +1,5 @@
 """The guests' own network traffic takes its share of the link that a migration uses."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

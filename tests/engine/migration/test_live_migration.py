@@ -1,7 +1,5 @@
 """Live migration: its duration, checked against hand calculations, and what can stop it at each step."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """SMB Multichannel: which networks it adds to a live migration, and what happens when one of them fails."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Move storage moves what it's told to, and every other file keeps its place."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab, RefusedError, WrongRequestError

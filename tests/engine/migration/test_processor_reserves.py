@@ -1,7 +1,5 @@
 """No way of moving a VM lets the VMs of a node reserve more processors than it has."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

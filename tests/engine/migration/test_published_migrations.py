@@ -1,7 +1,5 @@
 """Published live migration times for Windows Server 2012: 512 MB VMs over TCP/IP, all at once."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Quick migration and move: the whole operation is a blackout. Also covers a crash at each step."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

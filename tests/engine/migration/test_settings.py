@@ -1,7 +1,5 @@
 """Live migration settings: the gain and cost of compression, the SMB limit, and cluster-wide settings."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Storage migration moves a running VM's files, alone or with the VM."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The effects of connecting, disconnecting, adding and removing network adapters."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch

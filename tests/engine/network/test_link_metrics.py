@@ -1,7 +1,5 @@
 """The traffic on each link: migrations on their network, and guest traffic on the client network."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

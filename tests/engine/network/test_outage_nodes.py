@@ -1,7 +1,5 @@
 """The remembered nodes without a network follow every change of links and partitions."""
 
-from __future__ import annotations
-
 from random import Random
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The effects of adding, changing and removing virtual switches."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

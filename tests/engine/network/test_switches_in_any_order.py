@@ -1,7 +1,5 @@
 """After any sequence of changes to switches and adapters, VMs run only on nodes that have their switches."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Draining, stopping, starting, evicting and adding nodes."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

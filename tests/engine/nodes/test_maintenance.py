@@ -1,7 +1,5 @@
 """Rolling maintenance drains, restarts and resumes every node. Also covers what stops it, and its forecast."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

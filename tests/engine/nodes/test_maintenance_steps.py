@@ -1,7 +1,5 @@
 """The choices of a maintenance plan: its steps and their times, batches, VMs that can't move, and nodes that fail."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from random import Random
 from typing import Any

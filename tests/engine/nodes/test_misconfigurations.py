@@ -1,7 +1,5 @@
 """Misconfigured nodes: the effects on the cluster, what validation finds, and recovery once they are fixed."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

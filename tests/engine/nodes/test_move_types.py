@@ -1,7 +1,5 @@
 """A move type that stops a VM is known to everything that moves VMs by itself, or says what a drain will do."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

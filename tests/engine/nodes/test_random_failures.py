@@ -1,7 +1,5 @@
 """Random failures are the same for the same seed, are repaired, and never break an invariant."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """A cluster is upgraded to the next release node by node, and then the upgrade is made permanent."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

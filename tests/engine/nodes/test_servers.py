@@ -1,7 +1,5 @@
 """A server is added while tasks run, joins the cluster and is removed, without affecting anything else."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from hypothesis import given, settings

@@ -1,7 +1,5 @@
 """Sharing links: the rates are feasible, every flow has a bottleneck, and the result matches progressive filling."""
 
-from __future__ import annotations
-
 from math import inf
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Transfers over long routes end when they do in SimGrid, an independent simulator. `data/README.md` has the method."""
 
-from __future__ import annotations
-
 import json
 from math import inf
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The player's buffer: piecewise linear, and in agreement with a player simulated in small steps."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Sets of dirty pages: union, walks and cuts keep every page exactly once."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -1,7 +1,5 @@
 """Distinct dirty pages: the formulas for their number, and their locations."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

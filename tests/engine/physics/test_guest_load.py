@@ -1,7 +1,5 @@
 """Load curves, processor shares and the random numbers behind them."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

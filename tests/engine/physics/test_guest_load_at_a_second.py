@@ -1,7 +1,5 @@
 """The values for a single second match those calculated in a block, for every caller."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

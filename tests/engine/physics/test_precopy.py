@@ -1,7 +1,5 @@
 """Properties of every pre-copy, for any guest and link."""
 
-from __future__ import annotations
-
 import itertools
 
 import msgspec

@@ -1,7 +1,5 @@
 """The model against 46 measured live migrations, with the rig's constants and none fitted to a row."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

@@ -1,7 +1,5 @@
 """The span-based model, compared with a twin that tracks every page."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Sequence

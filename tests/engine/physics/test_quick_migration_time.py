@@ -1,7 +1,5 @@
 """Quick migration's blackout against eight measured ones."""
 
-from __future__ import annotations
-
 import csv
 
 import msgspec

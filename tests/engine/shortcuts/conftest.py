@@ -1,7 +1,5 @@
 """These tests calculate hours second by second, for which they build equal load curves only once."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.harness.engine.random_guests import equal_curves_once

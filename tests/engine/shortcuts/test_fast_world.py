@@ -1,7 +1,5 @@
 """A world with shortcuts equals one without, bit for bit, and its caches notice every change by themselves."""
 
-from __future__ import annotations
-
 from random import Random
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A drain doesn't ask a node again that has refused a VM for good, and takes the same course as if it did."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

@@ -1,7 +1,5 @@
 """Dynamic Memory that is calculated ahead or afterward equals Dynamic Memory that is calculated each second."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """A node that is short of memory has its seconds skipped, and ends exactly as if each had been calculated."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """The engine jumps over quiet seconds. That changes no result, and it keeps a quiet day cheap."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The samples of seconds that are jumped over are, bit for bit, those of a world that stops at each."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import asdict, replace

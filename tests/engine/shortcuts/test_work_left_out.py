@@ -1,7 +1,5 @@
 """The engine leaves out work that can't change anything. That changes no result, and the calls are counted."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from functools import cache

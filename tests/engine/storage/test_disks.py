@@ -1,7 +1,5 @@
 """Adding and removing disks: they are created first, attached immediately, and keep their data and drive letters."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

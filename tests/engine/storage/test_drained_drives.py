@@ -1,7 +1,5 @@
 """What a drain does with a node's drives, and nights that the pool doesn't allow."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab, RefusedError

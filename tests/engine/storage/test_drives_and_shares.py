@@ -1,7 +1,5 @@
 """Drives of nodes and shares fill up like volumes, unless their space wasn't read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Guest I/O: how throughput is shared, latency, the effect on other guests, growing disks and full volumes."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given, settings

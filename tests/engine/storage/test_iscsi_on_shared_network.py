@@ -1,7 +1,5 @@
 """iSCSI over a cluster network: disk I/O and migrations slow each other down, and a failed link stops both."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The speed that the links and paths of a route are known to allow, above which an entered time says nothing."""
 
-from __future__ import annotations
-
 from math import inf
 
 import pytest

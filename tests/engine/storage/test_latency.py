@@ -1,7 +1,5 @@
 """Guests wait behind what jobs have in progress, on each kind of device, and only if they share it."""
 
-from __future__ import annotations
-
 import csv
 from itertools import pairwise
 from pathlib import Path

@@ -1,7 +1,5 @@
 """ReFS and ODX: which jobs they shorten, and where they don't help."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

@@ -1,7 +1,5 @@
 """Storage Spaces Direct over time: failures, repairs and maintenance."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

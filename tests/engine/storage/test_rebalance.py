@@ -1,7 +1,5 @@
 """New drives get their share of the data over time."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

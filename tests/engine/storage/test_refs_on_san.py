@@ -1,7 +1,5 @@
 """On a SAN, only the owner of a ReFS volume has direct access."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """Routes in the cases that the random clusters of the laws don't have: several places, losses, and timed jobs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

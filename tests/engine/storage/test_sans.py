@@ -1,7 +1,5 @@
 """Storage failures in each phase of a task: which VMs pause, which use redirected access, and which fail."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

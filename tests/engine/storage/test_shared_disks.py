@@ -1,7 +1,5 @@
 """Disks that are attached to several VMs, as in a guest cluster."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Creating, moving and removing Cluster Shared Volumes; LUNs that change owner, and the VMs that share one."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """No order of adds, removes, migrations, crashes and faults loses a disk, attaches it twice, or runs a VM twice."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from hypothesis import settings

@@ -1,7 +1,5 @@
 """Thin volumes take space of the pool as they fill, until it's full."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """An entered time yields to a path that is known to be slower."""
 
-from __future__ import annotations
-
 from math import inf
 from pathlib import Path
 

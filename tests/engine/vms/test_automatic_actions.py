@@ -1,7 +1,5 @@
 """The automatic start and stop actions of VMs that aren't clustered, when their node shuts down, fails or starts."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

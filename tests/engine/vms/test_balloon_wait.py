@@ -1,7 +1,5 @@
 """A node with memory to spare leaves a guest its surplus for four minutes, unless something needs it."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

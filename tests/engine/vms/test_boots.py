@@ -1,7 +1,5 @@
 """VMs that start together share processors and disks. From 2012 on, a node starts at most 32 at once."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A virtual machine is created immediately or after its disk has been written, and is started if requested."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

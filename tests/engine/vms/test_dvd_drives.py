@@ -1,7 +1,5 @@
 """The location of an image in a DVD drive determines where its VM can move."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.vm_settings import DvdImage

@@ -1,7 +1,5 @@
 """Dynamic memory follows demand and supply: it always stays within its limits, is shared by weight, and settles."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from math import ceil
 

@@ -4,8 +4,6 @@ Sources: "Plan for deploying devices using Discrete Device Assignment", "Use GPU
 clustered VMs" and "GPU partitioning" in Microsoft's Hyper-V documentation.
 """
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

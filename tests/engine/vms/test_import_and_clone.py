@@ -1,7 +1,5 @@
 """Importing VMs into a running cluster, cloning, templates, and deleting VMs."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

@@ -1,7 +1,5 @@
 """A VM's life cycle on one node, node failures, and the resulting metrics."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Guests with Dynamic Memory share the room for their memory files."""
 
-from __future__ import annotations
-
 from unittest import mock
 
 from msgspec.structs import replace

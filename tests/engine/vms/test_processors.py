@@ -3,8 +3,6 @@
 Missing SLAT and drivers add overhead, and replacements take effect.
 """
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

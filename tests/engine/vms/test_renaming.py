@@ -1,7 +1,5 @@
 """Renaming a VM changes the VM and its role immediately, but not its files or the guest's name."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A resize takes the time of its restart, and its turn among the others."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Tags can be changed in any state of the VM, one or several at a time."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A VM that has a base image attached can't run beside the image's children, and ruins them."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

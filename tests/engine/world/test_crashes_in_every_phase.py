@@ -3,8 +3,6 @@
 The phases are those of an undisturbed run, and the failure occurs in the middle of each.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from itertools import pairwise
 from typing import get_args

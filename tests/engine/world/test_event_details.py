@@ -1,7 +1,5 @@
 """Events carry the objects that their messages name."""
 
-from __future__ import annotations
-
 import random
 import re
 from collections.abc import Iterable

@@ -3,8 +3,6 @@
 Once everything is repaired, every VM that was running and wasn't stopped by a user runs again.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 from random import Random
 

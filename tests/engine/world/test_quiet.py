@@ -1,7 +1,5 @@
 """When nothing is in progress any more."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

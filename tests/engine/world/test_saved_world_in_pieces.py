@@ -1,7 +1,5 @@
 """A world saved a few VMs at a time equals one saved all at once, although the simulation continues meanwhile."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run

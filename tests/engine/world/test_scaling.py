@@ -4,8 +4,6 @@ The tests count function calls, which are the same on every machine. `tests/benc
 VMs.
 """
 
-from __future__ import annotations
-
 import sys
 from math import inf
 from types import FrameType

@@ -3,8 +3,6 @@
 Counted are the lines of Python that run, so that a loop over all nodes or VMs shows even if it calls nothing.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Callable

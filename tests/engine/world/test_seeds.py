@@ -1,7 +1,5 @@
 """Different seeds give independent runs, and labs from before 0.4 keep their future."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import msgspec

@@ -4,8 +4,6 @@ The request is refused or carried out, and the cluster stays consistent. The see
 progressed.
 """
 
-from __future__ import annotations
-
 import os
 import random
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The world is a value: the same seed gives the same future, however it is sliced, forked or saved."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Sizes that nobody has chosen grow until a new lab's VMs fit. All others stay."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Addresses are checked, and messages reach a mail server and a web server on this computer as plain text."""
 
-from __future__ import annotations
-
 import io
 import logging
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The PowerShell that schedules the daily report."""
 
-from __future__ import annotations
-
 from datetime import time
 
 from hvgui.exchange.delivery.scheduled_task import DailyTask, task_powershell

@@ -1,7 +1,5 @@
 """The leftovers of a killed export are recognized and removed, and an export in progress is left alone."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Exports are reproducible folders with real, sparse disks, written completely or not at all."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from xml.etree import ElementTree

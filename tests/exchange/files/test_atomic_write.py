@@ -1,7 +1,5 @@
 """Files are written completely or not at all, and what a killed writer leaves is removed by the next one."""
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

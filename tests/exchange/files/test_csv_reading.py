@@ -1,7 +1,5 @@
 """CSV files from people, spreadsheets and scripts are read alike, and ambiguous numbers aren't guessed."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.exchange.files.csv_files import AmbiguousNumberError, NotCsvError, NumberStyle, find_heading_row, read_csv

@@ -1,7 +1,5 @@
 """CSV files open correctly in a spreadsheet: names aren't evaluated as formulas, and numbers and umlauts survive."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Extensions of file names that users type."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

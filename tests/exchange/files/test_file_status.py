@@ -1,7 +1,5 @@
 """A file that can't be looked at isn't called missing, on any Python."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

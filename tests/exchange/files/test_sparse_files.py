@@ -1,7 +1,5 @@
 """Large disk files are sparse where the file system supports it. Elsewhere the user is warned about their size."""
 
-from __future__ import annotations
-
 import errno
 import os
 from types import SimpleNamespace

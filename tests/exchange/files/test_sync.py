@@ -1,7 +1,5 @@
 """Flushing files to disk, including the drive's cache on macOS."""
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Text is read as Windows, PowerShell and spreadsheets save it, and damage is named."""
 
-from __future__ import annotations
-
 import codecs
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Importing a damaged folder gives VMs or an error message, and never writes anything."""
 
-from __future__ import annotations
-
 import os
 import random
 import shutil

@@ -1,7 +1,5 @@
 """An export whose disks aren't where Hyper-V puts them: they are taken from where they are, or it's refused."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """An export has the base images of its VM, and an import gives the VM their data."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """An export gives the same VM, whichever of its parts is selected."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.exchange.imports.found_vms import ImportRefusedError

@@ -2,8 +2,6 @@
 its contents.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Import plans: what is new in a copy, what a restored VM keeps, and what has to change."""
 
-from __future__ import annotations
-
 import uuid
 from pathlib import Path
 from xml.etree import ElementTree

@@ -3,8 +3,6 @@
 `tests/data/files` has a minimal input for each bug that public files exposed.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Scanning folders and files reports their VMs and their problems, and never crashes."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

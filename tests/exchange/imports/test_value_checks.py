@@ -1,7 +1,5 @@
 """Every value of an imported VM is checked: invalid values are reported, and valid ones aren't."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Exports from 2016 and later are read with their checkpoints and configuration version."""
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 from xml.etree.ElementTree import tostring

@@ -1,7 +1,5 @@
 """An anonymized inventory shows how a cluster is built, but not who owns it."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

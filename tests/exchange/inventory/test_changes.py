@@ -2,8 +2,6 @@
 settings carry over.
 """
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

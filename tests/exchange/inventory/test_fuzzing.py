@@ -1,7 +1,5 @@
 """Any file results in either a valid cluster with findings or one error message."""
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

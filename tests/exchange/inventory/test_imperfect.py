@@ -1,7 +1,5 @@
 """What went wrong on generated clusters, each on the smallest cluster that shows it."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Features that a lab doesn't simulate are reported, and localized names are still recognized."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

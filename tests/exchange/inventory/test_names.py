@@ -1,7 +1,5 @@
 """Quirks of real clusters: names of roles and volumes, and numbers that changed between releases."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The table of properties has a row for all that the collector writes, and knows each of its queries."""
 
-from __future__ import annotations
-
 import re
 from copy import deepcopy
 from pathlib import Path

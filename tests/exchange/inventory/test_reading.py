@@ -1,7 +1,5 @@
 """Pitfalls of real inventories, one per test: how each appears in the file, and how it is read."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Readings of a real cluster: what differs between two, what doesn't count, and how a lab collects them."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Callable

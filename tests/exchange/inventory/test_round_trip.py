@@ -1,7 +1,5 @@
 """Writing a cluster as an inventory and reading it back preserves everything that inventories contain."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A rule holds for the objects of an inventory as it does for those that were made in a lab."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

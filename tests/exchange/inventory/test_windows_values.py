@@ -1,7 +1,5 @@
 """Values in the shapes that Windows gives them: single addresses, plain CSVFS, soft rules and locked roles."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

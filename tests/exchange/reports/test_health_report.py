@@ -1,7 +1,5 @@
 """The Health report shows every part of a health check in its order, and keeps names as text."""
 
-from __future__ import annotations
-
 from datetime import date
 from pathlib import Path
 

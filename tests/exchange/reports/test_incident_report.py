@@ -1,7 +1,5 @@
 """The chart of an incident never looks better than its account, and the report has every VM."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from itertools import combinations
 

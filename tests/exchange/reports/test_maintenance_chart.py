@@ -1,7 +1,5 @@
 """The layout of the chart of a maintenance night."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import combinations, pairwise
 

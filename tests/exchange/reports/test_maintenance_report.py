@@ -1,7 +1,5 @@
 """The HTML report of a maintenance plan."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The validation report is one complete, self-contained file with escaped names, and styles for dark mode and print."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Hyper-V reads the path of an existing disk on a share as a pattern. Scripts find it even if it has brackets."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

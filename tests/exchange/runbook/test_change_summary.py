@@ -1,7 +1,5 @@
 """A copied block begins with a comment that lists the commands which change something."""
 
-from __future__ import annotations
-
 import re
 from itertools import takewhile
 

@@ -1,7 +1,5 @@
 """What Copy PowerShell gives is one block with the guards of a runbook, and a console stops at the first that fails."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

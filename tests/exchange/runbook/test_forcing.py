@@ -1,7 +1,5 @@
 """Each `-Force`, `-TurnOff` and `-AsJob` in a script answers a question with yes. Here are those questions."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections import Counter

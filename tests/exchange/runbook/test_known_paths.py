@@ -1,7 +1,5 @@
 """No script for an imported cluster has a path that wasn't read or entered, whatever the request and the lab."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """The law: after random requests on VMs, checkpoints and their files, the mocks are as the lab is."""
 
-from __future__ import annotations
-
 import os
 import uuid
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 `tests/bench/searches/random_runbooks.py` takes hundreds.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A script times the commands that write disks, and its transcript gives those times back."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind, StorageJob, StorageRoute, TimedJob

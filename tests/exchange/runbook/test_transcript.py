@@ -1,7 +1,5 @@
 """A transcript is compared with its own forecast, whatever wrote it and however the night went."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

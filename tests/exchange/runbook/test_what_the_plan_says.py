@@ -1,7 +1,5 @@
 """The plan of a runbook names every interruption, all work by hand, and the steps that depend on others."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """VM lists from Get-VM, Virtual Machine Manager or a spreadsheet: columns are detected or selected by hand."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A standalone host's VMs on two such servers: they migrate and fail over, and what wasn't read stays unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

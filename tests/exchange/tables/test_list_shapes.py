@@ -1,7 +1,5 @@
 """Lists of VMs in other shapes than a plain table: nested JSON, single pages, factors, and states with details."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A list whose rows are of different kinds gives its VMs, or is refused."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Long tables give the same VMs as short ones, and those beyond the limits are refused without being read."""
 
-from __future__ import annotations
-
 import csv
 import re
 import zipfile

@@ -1,7 +1,5 @@
 """A table that needs more memory than there is gives a sentence, before the library for workbooks can abort."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 All are sized on two nodes with 64 GB, on which one VM of 40 GB fits with N-1 capacity and two don't.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """RVTools' exports of all versions, as a workbook and as a folder of CSV files, give the same VMs and hosts."""
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import random

@@ -1,7 +1,5 @@
 """A lab from a table has a SAN that hvgui has made up, so the times of its storage jobs are ranges."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

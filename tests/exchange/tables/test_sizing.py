@@ -1,7 +1,5 @@
 """Sizing a planned cluster for a list of VMs: whether they fit, whether it has N-1 capacity, and the resulting lab."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Headings behind a comment sign, and units in the brackets of East Asian keyboards."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.exchange.tables.headings import ColumnMeaning, guess_columns

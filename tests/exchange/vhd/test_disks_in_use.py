@@ -1,7 +1,5 @@
 """No edit touches a disk that another program has locked, or replaces one that it has changed meanwhile."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

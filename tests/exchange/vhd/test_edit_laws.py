@@ -1,7 +1,5 @@
 """Every edit of every kind of disk keeps what it doesn't name, and leaves a usable disk however it ends."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -2,8 +2,6 @@
 damage is reported.
 """
 
-from __future__ import annotations
-
 import random
 import shutil
 import struct

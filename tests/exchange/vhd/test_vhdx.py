@@ -1,7 +1,5 @@
 """Reading, writing, converting and checking VHDX files, cross-checked with qemu-img and libvhdi."""
 
-from __future__ import annotations
-
 import random
 import shutil
 import struct

@@ -1,7 +1,5 @@
 """Drawing cards and tiles without a lab: areas, stable positions, cluster sizes, mouse, keyboard and screen readers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations, count
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """The cluster's picture in a job: dashed arrivals, marked nodes and VMs, and choosing a node."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt

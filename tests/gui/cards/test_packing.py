@@ -1,7 +1,5 @@
 """Tiles keep the order of their VMs' sizes, as far as their names allow."""
 
-from __future__ import annotations
-
 from itertools import permutations
 from random import Random
 

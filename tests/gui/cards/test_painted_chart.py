@@ -1,7 +1,5 @@
 """What all painted charts have in common: keyboard, pointer, descriptions, menu and scrolling."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import pytest

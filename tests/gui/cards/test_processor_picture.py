@@ -1,7 +1,5 @@
 """The picture of sockets, cores and threads."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QRectF
 

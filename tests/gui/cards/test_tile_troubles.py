@@ -1,7 +1,5 @@
 """The legend of the overview names each kind of hatched tile that the cards have."""
 
-from __future__ import annotations
-
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.results.rating import Rating

@@ -3,8 +3,6 @@
 The tests count request checks per turn of the event loop, so they don't depend on the speed of the machine.
 """
 
-from __future__ import annotations
-
 import random
 import sys
 from collections.abc import Callable, Iterator

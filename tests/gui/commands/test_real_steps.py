@@ -1,7 +1,5 @@
 """Which steps a command on a followed cluster asks to have confirmed."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtWidgets import QWidget
 

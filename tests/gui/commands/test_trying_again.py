@@ -1,7 +1,5 @@
 """A command asks first if it tries again what has failed on the real cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

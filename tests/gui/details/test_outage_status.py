@@ -1,7 +1,5 @@
 """Failures, drains and upgrades: the cluster, node, VM and storage pages agree with each other and name the cause."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Axes have round steps and readable units, and show the lab time."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

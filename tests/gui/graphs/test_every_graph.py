@@ -1,7 +1,5 @@
 """Reads the window's code: a painted picture of values is a graph with a table, and no text names a color."""
 
-from __future__ import annotations
-
 import ast
 import re
 from functools import cache

@@ -1,7 +1,5 @@
 """How the lines of a live chart are drawn."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import numpy as np

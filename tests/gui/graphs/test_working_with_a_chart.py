@@ -1,7 +1,5 @@
 """Reading, zooming, moving and keeping a part of a chart, by mouse, touchpad and keyboard."""
 
-from __future__ import annotations
-
 import weakref
 from pathlib import Path
 

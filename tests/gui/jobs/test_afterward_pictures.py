@@ -1,7 +1,5 @@
 """The pictures of the row Afterward draw and read out their records."""
 
-from __future__ import annotations
-
 from datetime import date
 
 import pytest

@@ -3,8 +3,6 @@
 The test finds the fields by itself. It gives each one other values, and follows those that reveal further fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from itertools import islice

@@ -1,7 +1,5 @@
 """The life of a job in a lab, without a window. The test plays the lab."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

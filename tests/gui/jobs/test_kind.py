@@ -1,7 +1,5 @@
 """Each kind of job is declared once, and its entry imports nothing until the job is needed."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """The storage jobs of a VM whose second disk wasn't read, after a third was added on another volume."""
 
-from __future__ import annotations
-
 from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.storage.volume_space import StoragePlace

@@ -1,7 +1,5 @@
 """The figures of a real step that writes: its share, its time left, and the wait of the other VMs."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

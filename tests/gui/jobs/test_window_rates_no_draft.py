@@ -3,8 +3,6 @@
 This reads the source. `card_laws.list_own_ratings` also looks at each card that a story shows.
 """
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Decimation reduces the number of points but keeps every peak and dip."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from hypothesis import given

@@ -1,7 +1,5 @@
 """The history that graphs load from the lab file: one hour, and more where rows are far apart."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 import pytest

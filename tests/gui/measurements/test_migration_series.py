@@ -1,7 +1,5 @@
 """A migration as lines and bands: the remaining memory, what was sent, the blackout; live and afterwards."""
 
-from __future__ import annotations
-
 import msgspec
 import numpy as np
 import pytest

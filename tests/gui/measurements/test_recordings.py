@@ -1,7 +1,5 @@
 """Stalls are located from the recorded frames at any playback speed."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """The history that graphs keep: recent rows, the whole series thinned out, and averages over longer intervals."""
 
-from __future__ import annotations
-
 import tracemalloc
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Communication between the session's thread and the window, in both directions."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import Any
 

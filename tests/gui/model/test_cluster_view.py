@@ -1,7 +1,5 @@
 """What changes all the time only redraws graphs, so that lists aren't sorted and questions aren't asked again."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A change is answered at once, and drift only every few seconds."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

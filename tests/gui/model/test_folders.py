@@ -1,7 +1,5 @@
 """Creating and using folders and saved searches under Virtual machines."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from PySide6.QtCore import QPoint, QPointF, Qt

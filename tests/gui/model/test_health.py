@@ -1,7 +1,5 @@
 """How a first look updates the report that is shown, and when the complete check runs. No engine runs."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 import pytest

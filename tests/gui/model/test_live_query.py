@@ -1,7 +1,5 @@
 """A standing question is asked again after each change, and never passes an old answer off as current."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 import pytest

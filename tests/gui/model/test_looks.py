@@ -1,7 +1,5 @@
 """Only `look_of` knows how an object looks."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator, Sequence
 from pathlib import Path

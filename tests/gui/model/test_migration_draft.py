@@ -1,7 +1,5 @@
 """What a migration draft means for each VM: best nodes, queues, and several VMs with the same target."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """An edit starts from the moment of the last answer, but never from one that is outdated."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Questions take turns on one thread, and canceling one neither waits nor holds up the next."""
 
-from __future__ import annotations
-
 import threading
 
 import pytest

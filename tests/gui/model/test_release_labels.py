@@ -1,7 +1,5 @@
 """The labels for the releases of nodes and the progress of a rolling upgrade."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

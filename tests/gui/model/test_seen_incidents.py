@@ -1,7 +1,5 @@
 """What the user has seen is kept for each file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

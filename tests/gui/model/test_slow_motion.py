@@ -1,7 +1,5 @@
 """Slow motion: the clock slows down before a VM is paused, and returns to its speed when the migration has ended."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QObject
 from pytestqt.qtbot import QtBot

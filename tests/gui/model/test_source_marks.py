@@ -1,7 +1,5 @@
 """The tag beside a figure says what `source_of` says."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

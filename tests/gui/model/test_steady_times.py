@@ -1,7 +1,5 @@
 """A forecast below a second has one digit, and keeps it."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

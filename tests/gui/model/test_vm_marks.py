@@ -1,7 +1,5 @@
 """The marks of a VM agree with what it really did, second by second."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """The bars of a migration's lane: in a forecast, while it runs late or early, and after its end."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

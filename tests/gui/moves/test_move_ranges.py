@@ -1,7 +1,5 @@
 """A guessed blackout has the same range in a forecast, in the answer on many migrations, and in their rows."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 

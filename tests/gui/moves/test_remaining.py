@@ -1,7 +1,5 @@
 """The line of what still has to move."""
 
-from __future__ import annotations
-
 import random
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A setting that differs between the selected VMs stays blank until the user enters one value for all."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

@@ -1,7 +1,5 @@
 """The page that changes the tags of several VMs together."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from PySide6.QtCore import QPoint, Qt

@@ -1,7 +1,5 @@
 """Random changes to the lab while rows are selected, expanded and pointed at. A wrong index would crash Qt."""
 
-from __future__ import annotations
-
 import os
 from itertools import count
 from random import Random

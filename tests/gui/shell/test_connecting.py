@@ -1,7 +1,5 @@
 """Opening the practice cluster, as the window does."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 import pytest

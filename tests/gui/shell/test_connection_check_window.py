@@ -1,7 +1,5 @@
 """Check the connection, from the Connect dialog to the saved result."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

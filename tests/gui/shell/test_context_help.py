@@ -1,7 +1,5 @@
 """F1 leads to pages and headings that exist, from every feature."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from PySide6.QtCore import QPoint, QTimer

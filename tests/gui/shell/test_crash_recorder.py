@@ -1,7 +1,5 @@
 """A crash of the process leaves its stack for the next start, and nothing else looks like a crash."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

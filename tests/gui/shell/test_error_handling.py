@@ -1,7 +1,5 @@
 """Errors are shown in the window, and garbage is collected only in the main thread."""
 
-from __future__ import annotations
-
 import gc
 import sys
 import threading

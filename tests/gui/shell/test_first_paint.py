@@ -1,7 +1,5 @@
 """The start page is painted before the cluster's records and the commands are imported, and is usable at once."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """What the window decides by itself on a followed cluster: notifications, typed moments, gaps and texts."""
 
-from __future__ import annotations
-
 import ast
 import json
 from datetime import date

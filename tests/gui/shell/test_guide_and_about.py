@@ -1,7 +1,5 @@
 """The guide in the window matches the program, and the About dialog lists the bundled components."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The guide's window goes back to where the reader was, and says what a search has found."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

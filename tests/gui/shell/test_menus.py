@@ -1,7 +1,5 @@
 """Menus are short and one level deep, and omit what the release lacks. Every command can still be found."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

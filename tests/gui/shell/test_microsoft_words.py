@@ -1,7 +1,5 @@
 """The palette finds commands by the labels of Microsoft's consoles, and by every cmdlet that changes something."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The right side of the window: the selected object's name, state and commands, and what is happening to it."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """The order of Back and Forward, without a window."""
 
-from __future__ import annotations
-
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.shell.panes.page_history import BACK, FORWARD, PageHistory
 

@@ -1,7 +1,5 @@
 """The log of a run, and the problem report that the user can copy."""
 
-from __future__ import annotations
-
 import logging
 import sys
 from collections.abc import Callable, Iterator

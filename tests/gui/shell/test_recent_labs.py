@@ -1,7 +1,5 @@
 """The list of recent labs, with their names and when they were last opened."""
 
-from __future__ import annotations
-
 import os
 import time
 from pathlib import Path

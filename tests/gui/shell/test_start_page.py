@@ -1,7 +1,5 @@
 """The start page, which a window without a lab shows, offers what can be opened."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot

@@ -1,7 +1,5 @@
 """The strip Try this is refreshed with every change of the cluster."""
 
-from __future__ import annotations
-
 from unittest import mock
 
 from PySide6.QtWidgets import QPushButton

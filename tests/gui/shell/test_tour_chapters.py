@@ -1,7 +1,5 @@
 """The tour's script is short, and loses no claim of the article."""
 
-from __future__ import annotations
-
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.tour.chapters import CHAPTERS
 from hvgui.shipped import shipped_file

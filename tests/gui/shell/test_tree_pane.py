@@ -1,7 +1,5 @@
 """The left pane of the window: its filter, the New VM menu, its width, and context menus."""
 
-from __future__ import annotations
-
 import cProfile
 from unittest import mock
 

@@ -1,7 +1,5 @@
 """The palette understands a command together with its object, and a migration with its target."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtTest import QTest

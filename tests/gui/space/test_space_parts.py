@@ -1,7 +1,5 @@
 """The parts of the space bar add up to the volume, and each file is drawn once."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """How the nodes reach a volume or LUN."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import BadState, FactGap, FactGaps, GapCause, ReportedFault, Topic

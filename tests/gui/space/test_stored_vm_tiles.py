@@ -1,7 +1,5 @@
 """The tiles of VMs in the picture of a volume or LUN."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from PySide6.QtCore import QRectF

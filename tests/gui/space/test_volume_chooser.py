@@ -1,7 +1,5 @@
 """Volumes are offered best first, and the user's choice stays."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 

@@ -1,7 +1,5 @@
 """Menu entries that are selected by their first letter."""
 
-from __future__ import annotations
-
 from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QWidget
 from pytestqt.qtbot import QtBot

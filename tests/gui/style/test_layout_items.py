@@ -1,7 +1,5 @@
 """No wrapper of an item is left that could outlive it and crash the program when a window closes."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

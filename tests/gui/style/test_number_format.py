@@ -1,7 +1,5 @@
 """Every field reads commas and points by one rule, and reads back what it shows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The application's style shows labels as plain text, and no module bypasses that rule."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tab goes through a window as one reads it, in whatever order its widgets were created."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

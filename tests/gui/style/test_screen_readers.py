@@ -1,7 +1,5 @@
 """What screen readers announce for custom-painted widgets and for values."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtGui import QAccessible
 from PySide6.QtWidgets import QLabel, QLineEdit, QWidget

@@ -1,7 +1,5 @@
 """Readable colors, icons tinted to match the theme, settings that tolerate a wrong type, and translatable text."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

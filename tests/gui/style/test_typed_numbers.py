@@ -1,7 +1,5 @@
 """In every field, a typed number takes effect only once it is complete."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt, QTime
 from PySide6.QtWidgets import QApplication, QFormLayout, QPushButton, QSpinBox, QTimeEdit, QToolTip, QWidget

@@ -1,7 +1,5 @@
 """The colors, bars and marks that lists add to the figures of volumes, files and switches."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """A list draws its figures, keeps their numbers, and remembers what the user has chosen."""
 
-from __future__ import annotations
-
 import string
 from functools import partial
 

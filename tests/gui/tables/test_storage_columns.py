@@ -1,7 +1,5 @@
 """The table of a VM's disks shows whether a disk is shared, and whether it was detached."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 

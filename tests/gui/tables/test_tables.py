@@ -1,7 +1,5 @@
 """Tables can be sorted by any column and filtered, and follow the cluster while they are visible."""
 
-from __future__ import annotations
-
 import cProfile
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The tree follows the cluster: rows are moved, added and removed, and the selection is kept."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

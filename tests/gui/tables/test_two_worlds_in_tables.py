@@ -1,7 +1,5 @@
 """No column of any table shows a stand-in as a fact. This is the quick part of `test_two_worlds_in_tabs`."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """What administrators look up, on an imported cluster: in the table, on the page, in the filter and the palette."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

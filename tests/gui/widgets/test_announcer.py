@@ -1,7 +1,5 @@
 """A screen reader hears a new answer once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

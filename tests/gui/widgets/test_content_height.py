@@ -1,7 +1,5 @@
 """A dialog is as tall as what it holds."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QComboBox, QDialog, QListWidget
 from pytestqt.qtbot import QtBot

@@ -1,7 +1,5 @@
 """Wrapped labels and lists of pages are as large as their text needs."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QApplication, QVBoxLayout, QWidget
 from pytestqt.qtbot import QtBot
 

@@ -1,7 +1,5 @@
 """The small dialogs: forms that edit draft requests, and read-only dialogs."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """File names typed in save dialogs."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A path is taken as Windows' users paste it."""
 
-from __future__ import annotations
-
 from hvgui.gui.widgets.forms.fields import path_text
 
 

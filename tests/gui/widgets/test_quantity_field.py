@@ -1,7 +1,5 @@
 """Sizes, rates and durations as people write them, with and without a unit."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The Question answers in the colors of all dialogs, and its main button follows the answer."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QEvent, QPoint, QRect, Qt

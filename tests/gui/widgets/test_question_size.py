@@ -1,7 +1,5 @@
 """A question fits its text, but not while the window manager is placing it."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QCoreApplication, QEvent
 from pytestqt.qtbot import QtBot

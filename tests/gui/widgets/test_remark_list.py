@@ -1,7 +1,5 @@
 """The button of a finding shows its whole label."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from PySide6.QtWidgets import QWidget

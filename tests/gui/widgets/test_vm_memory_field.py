@@ -1,7 +1,5 @@
 """A field of a VM's memory asks before it takes a large number without a unit for GB."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot

@@ -1,7 +1,5 @@
 """Histories of daily use whose true date is known, and clusters whose room is checked by simulated failures."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from datetime import date

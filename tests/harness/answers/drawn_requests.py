@@ -1,7 +1,5 @@
 """Draws requests of any type. A field gets a value of its type, which is often near one that the cluster has."""
 
-from __future__ import annotations
-
 import enum
 import uuid
 from collections import defaultdict

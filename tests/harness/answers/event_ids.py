@@ -1,7 +1,5 @@
 """Names for the IDs of Windows' events. They're written apart from hvgui's own table, so that tests can check it."""
 
-from __future__ import annotations
-
 import enum
 
 

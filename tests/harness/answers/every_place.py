@@ -3,8 +3,6 @@
 Colors and loads are taken from what each place shows, not from the record that it should have taken them from.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import uuid

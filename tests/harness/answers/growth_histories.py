@@ -1,7 +1,5 @@
 """Generated histories of use, daily or from monthly readings, whose future is known."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Sound, tight and degraded labs from a seed, and what the engine really does to their VMs, second by second."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from random import Random
 

@@ -1,7 +1,5 @@
 """Logs that no simulation wrote: events of every known form and of unknown ones, in any order, repeated, with gaps."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from random import Random
 

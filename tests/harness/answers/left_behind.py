@@ -1,7 +1,5 @@
 """Small labs that are short of memory or space, in which a job can leave harm behind."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

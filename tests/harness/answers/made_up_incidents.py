@@ -1,7 +1,5 @@
 """Accounts that no simulation has to run for: a night with a gap, a drain, changes, and the crash of HOST3 at 03:12."""
 
-from __future__ import annotations
-
 from datetime import date
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Forecasts of maintenance with chosen times, for testing how they are shown without simulating them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

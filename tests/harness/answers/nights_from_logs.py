@@ -1,7 +1,5 @@
 """Compares what the logs of a seeded night tell with its truth, also with a log missing and the clocks apart."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """Records a seeded night, and compares what the recording tells with the simulation's truth."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

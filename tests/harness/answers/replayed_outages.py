@@ -1,7 +1,5 @@
 """Small clusters for replays, and what becomes of the VMs in a lab that a replay has saved."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord

@@ -1,7 +1,5 @@
 """Nights with random failures, and their truth: the states of the simulation, and the failures that were asked for."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random

@@ -1,7 +1,5 @@
 """Jobs for worker processes: they return, never end, crash, or raise an error."""
 
-from __future__ import annotations
-
 import os
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Random labs that are short of one thing, some with a flaw besides, and jobs that take more of that thing."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 from typing import NamedTuple

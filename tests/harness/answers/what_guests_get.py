@@ -1,7 +1,5 @@
 """Finds out how a lab fares without asking any rule: nodes and sites fail on copies, and the clock runs."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from typing import NamedTuple

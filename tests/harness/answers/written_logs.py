@@ -1,7 +1,5 @@
 """Logs that a test writes event by event. Nothing here comes from the simulation. Times are seconds after midnight."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container
 

@@ -1,7 +1,5 @@
 """A small cluster with one critical finding that the lab can fix, as a record and as an inventory."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

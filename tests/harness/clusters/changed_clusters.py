@@ -1,7 +1,5 @@
 """Shortcuts for tests of rules, which change a few records of a cluster and then ask a question."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

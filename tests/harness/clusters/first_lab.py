@@ -4,8 +4,6 @@ Unlike the sample `article-lab`, it never changes, so tests can rely on the name
 Its platform is the one that the first labs of file version 3 have.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -1,7 +1,5 @@
 """Two labs in which the forms of jobs show all their fields, also those that few VMs or clusters have."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Random, unbalanced clusters for load balancing tests. Owners, classes and processors restrict their placement."""
 
-from __future__ import annotations
-
 from random import Random
 
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """A small cluster for tests: two or more nodes on two gigabit networks, a SAN with one Cluster Shared Volume."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import Link, Network
 from hvgui.cluster.records.nodes import Node

@@ -1,7 +1,5 @@
 """Clusters whose two volumes of 1,024 GB are exactly as full as their files say."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

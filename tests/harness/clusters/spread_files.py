@@ -1,7 +1,5 @@
 """Labs in which the disks, folders and base images of VMs are on different volumes."""
 
-from __future__ import annotations
-
 import tempfile
 from functools import cache
 from pathlib import Path

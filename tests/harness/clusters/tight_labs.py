@@ -1,7 +1,5 @@
 """Labs with little room to spare in memory, space and I/O, drawn from a seed. The searches try jobs in them."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path

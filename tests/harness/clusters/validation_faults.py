@@ -1,7 +1,5 @@
 """A healthy cluster, and a misconfiguration for each validation test to find."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A cluster of the maximum size, and checks that titles and messages about it are capitalized and not too long."""
 
-from __future__ import annotations
-
 import re
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """A lab for each kind of procedure, at the moment when it has been asked for."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ It shares no code with the model that it checks. The sender cycles through the b
 to a log, which is merged into the bitmap at each sync.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Small random clusters for chaos tests, with their invariants and a function that repairs everything."""
 
-from __future__ import annotations
-
 from random import Random
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Runs random failures and requests on a small cluster, repairs it, and finds VMs that should be running but aren't."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from random import Random

@@ -3,8 +3,6 @@
 The laws of memory, processors, space and migration networks all look at the same moments of these runs.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Small random labs in which something happens now and then, to compare the shortcuts of the engine."""
 
-from __future__ import annotations
-
 from random import Random
 
 from msgspec.structs import replace

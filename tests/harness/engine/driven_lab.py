@@ -1,7 +1,5 @@
 """An open lab that runs on the test's thread, also when it goes to other moments."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager

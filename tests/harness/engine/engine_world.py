@@ -3,8 +3,6 @@
 They are built on the public Python API, so that it's tested as well.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

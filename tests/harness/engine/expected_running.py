@@ -1,7 +1,5 @@
 """Tracks which VMs should be running: all that have run, unless a request or their own settings turned them off."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId

@@ -1,7 +1,5 @@
 """Clusters for failover tests, with three or more nodes and VMs that can run anywhere, and helpers to query them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord

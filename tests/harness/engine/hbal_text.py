@@ -3,8 +3,6 @@
 Only the format documented in hbal(1) and htools(1) is used. Sizes are in mebibytes there and in bytes here.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

@@ -3,8 +3,6 @@
 For benchmarks, and for tests of how the engine scales with the size of the cluster.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 

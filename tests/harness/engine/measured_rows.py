@@ -1,7 +1,5 @@
 """The measured migrations for tests, with their inputs and results."""
 
-from __future__ import annotations
-
 import csv
 from dataclasses import dataclass
 from pathlib import Path

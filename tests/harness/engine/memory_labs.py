@@ -1,7 +1,5 @@
 """Worlds for tests of dynamic memory: guests with a constant demand on nodes of a few gigabytes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

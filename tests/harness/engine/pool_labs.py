@@ -1,7 +1,5 @@
 """Clusters with Storage Spaces Direct."""
 
-from __future__ import annotations
-
 import functools
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Guests whose loads, memory and disks come near their limits, for comparing the engine's shortcuts with its rules."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 from random import Random
 

@@ -1,7 +1,5 @@
 """Makes the same random requests in two simulations, of which one is saved and restored before each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from random import Random
 

@@ -4,8 +4,6 @@
 measured runs. The engine's procedure does the same with shared links and overloaded processors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

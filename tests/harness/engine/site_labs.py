@@ -1,7 +1,5 @@
 """A cluster in two sites: a storage system in each, and one that is mirrored between them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord

@@ -1,7 +1,5 @@
 """Labs for snapshot tests: a VM with disks on a volume or a LUN, and checks of the space that its files use."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.snapshots import by_id

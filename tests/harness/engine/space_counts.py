@@ -1,7 +1,5 @@
 """Counts the space in each place twice: from the files that the records name, and as the cluster has booked it."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Worlds for tests of storage: three nodes, a SAN with two volumes, LUNs of all uses, guests that read and write."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord

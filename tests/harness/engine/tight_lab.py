@@ -1,7 +1,5 @@
 """A lab with little room: three nodes of 40 GB, 27 VMs, and two volumes on a slow SAN."""
 
-from __future__ import annotations
-
 import tempfile
 from functools import cache
 from pathlib import Path

@@ -3,8 +3,6 @@
 All expectations come from the scenario's own numbers. Nothing here asks the engine for a route or a speed.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections import Counter
 from collections.abc import Callable

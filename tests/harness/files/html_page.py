@@ -1,7 +1,5 @@
 """A strict reader of HTML reports."""
 
-from __future__ import annotations
-
 from html.parser import HTMLParser
 
 from hvgui.exchange.reports.validation_report import validation_html_pieces

@@ -1,7 +1,5 @@
 """Checks that a corrupted import gives either an error message or valid VMs, and that it writes nothing."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

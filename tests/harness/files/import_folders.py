@@ -1,7 +1,5 @@
 """Synthetic export folders for import tests, in the formats of hvgui, Hyper-V and other hypervisors."""
 
-from __future__ import annotations
-
 import io
 import tarfile
 import uuid

@@ -1,7 +1,5 @@
 """Corrupts an import folder, as an accident or an attacker might: its disks, configurations, OVF files and links."""
 
-from __future__ import annotations
-
 import json
 import os
 import random

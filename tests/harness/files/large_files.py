@@ -1,7 +1,5 @@
 """Files of gigabytes that take no space on any system: `truncate` would write zeros on Windows."""
 
-from __future__ import annotations
-
 from hvgui.exchange.files.sparse_files import make_sparse, set_length
 
 

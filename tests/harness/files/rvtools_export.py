@@ -3,8 +3,6 @@
 The headings are those of RVTools. Names and values are made up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from tests.harness.files.workbook_writing import Cell, Rows

@@ -1,7 +1,5 @@
 """Writes binary configurations of Hyper-V 2016 and later, as FORMAT.md of microsoft/openvmm describes them."""
 
-from __future__ import annotations
-
 import struct
 import zlib
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """What a way of writing a file is, and the ways of the commands, of Python and of a lab's own file."""
 
-from __future__ import annotations
-
 import enum
 import json
 import shutil

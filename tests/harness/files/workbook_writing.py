@@ -1,7 +1,5 @@
 """Writes Excel workbooks of any size for tests, with shared strings as spreadsheet programs use them."""
 
-from __future__ import annotations
-
 import zipfile
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path

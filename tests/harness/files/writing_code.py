@@ -3,8 +3,6 @@
 A function is named by its file and its own name: `cli/commands/new.py:run_new`.
 """
 
-from __future__ import annotations
-
 import ast
 import functools
 import re

@@ -1,7 +1,5 @@
 """A small cluster of which nearly nothing was read: no speeds, paths, rules, DVD drives or settings."""
 
-from __future__ import annotations
-
 import json
 import uuid
 from pathlib import Path

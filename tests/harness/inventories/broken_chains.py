@@ -1,7 +1,5 @@
 """Ways in which the checkpoints and disk chains of a VM can be wrong in an inventory. Each changes one VM's entry."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable
 

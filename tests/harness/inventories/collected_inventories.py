@@ -1,7 +1,5 @@
 """A sound inventory with every section, to spoil in tests, and the cluster that an inventory gives."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs the collector in PowerShell on mocks for Windows, without contacting another computer."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A change of a sound inventory for each thing that the import mends, sorted by what it must make of that."""
 
-from __future__ import annotations
-
 import copy
 
 from hvgui.cluster.records.gaps import Topic

@@ -1,7 +1,5 @@
 """A sound inventory with every fact that Health checks, and a change for each dormant fault."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

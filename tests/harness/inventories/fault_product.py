@@ -1,7 +1,5 @@
 """Less knowledge never gives a yes, and neither does a second fault: the product of the tables of both."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import cache

@@ -1,7 +1,5 @@
 """harbor.json and wharf.json, and harbor.json on other mornings: sick, half read, or both."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -3,8 +3,6 @@
 They are written from the description of the format (`packaging/generators/made_up`), never with hvgui's own writer.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import random

@@ -1,7 +1,5 @@
 """Imports an inventory once for all tests that begin with an equal one."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 What each failure leaves out is taken from the collector's script, not from the import's table of properties.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """The events that patch nights leave in the logs of the clusters of `measured_inventories`."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Any
 

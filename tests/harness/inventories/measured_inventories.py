@@ -1,7 +1,5 @@
 """Small inventories with measurements whose right results are known. They were read on Wednesday, 25 November 2026."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta

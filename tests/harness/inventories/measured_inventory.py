@@ -1,7 +1,5 @@
 """A small inventory with a week of history and past migrations, read on Wednesday, 25 November 2026, at 23:10."""
 
-from __future__ import annotations
-
 import json
 from datetime import datetime, timedelta
 from pathlib import Path

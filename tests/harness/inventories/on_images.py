@@ -1,7 +1,5 @@
 """The cluster GROVE of `realistic_inventory`, with VMs on base images and a volume Images that has no VM's disk."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Inventories and records of one host without a cluster: a server and a desktop, each sound or half read."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

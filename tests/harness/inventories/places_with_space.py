@@ -1,7 +1,5 @@
 """An inventory whose VM `APP` is on one kind of place, with as much free space as a test wants."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """An inventory in which everything was read, and little is as the import would assume it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -15,8 +15,6 @@ noted, a VM runs Windows with 8 GB of static memory, and has a disk at SCSI 0:0 
     SPARE   ASH  off, so that its system wasn't read
 """
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

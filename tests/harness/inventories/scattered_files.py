@@ -1,7 +1,5 @@
 """An inventory with VMs on every kind of storage, whose folders no lab would make up, and variants of it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import deepcopy
 

@@ -1,7 +1,5 @@
 """A real cluster with one node in each of three sites, and one SAN."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

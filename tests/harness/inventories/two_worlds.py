@@ -7,8 +7,6 @@ A value can also be made up without being in that table: as the default of a rec
 too. And a figure that is only simulated once a load is known needs an inventory that has one: `measured_loads`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

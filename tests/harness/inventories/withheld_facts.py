@@ -1,7 +1,5 @@
 """A sound inventory with every fact that an answer rests on, and the ways to spoil or withhold each of them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import cache

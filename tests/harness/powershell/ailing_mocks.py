@@ -1,7 +1,5 @@
 """Small clusters from a seed, with the ailments that Health can fix, as states of the mock cluster."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta

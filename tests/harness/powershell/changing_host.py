@@ -1,7 +1,5 @@
 """A `powershell` whose host can be followed and changed: see mock_changing_host.ps1. It has no real cmdlets."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -4,8 +4,6 @@ These are errors: an unknown command or parameter, parameters from different set
 object piped into a command that takes no input. Each error names the command.
 """
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lets PowerShell play one host without a cluster, WinRM or the cluster module: see mock_host.ps1."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

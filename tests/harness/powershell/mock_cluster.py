@@ -4,8 +4,6 @@ They never touch this machine: everything that could change it (Remove-Item, Res
 well. One PowerShell runs many scripts, because it takes a second to start.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The PowerShell in which tests run scripts: Windows PowerShell 5.1 where it exists, or else PowerShell 7."""
 
-from __future__ import annotations
-
 import atexit
 import functools
 import json

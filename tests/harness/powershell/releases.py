@@ -1,7 +1,5 @@
 """The cmdlets of each release with their parameter sets, as far as generated PowerShell needs them."""
 
-from __future__ import annotations
-
 import functools
 import json
 from pathlib import Path

@@ -5,8 +5,6 @@ quote ends a string unless it's doubled. `#` starts a comment only where a token
 the line. Other Unicode line separators also end it here, because a program might convert them when text is pasted.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 SINGLE, DOUBLE = "'\u2018\u2019\u201a\u201b", '"\u201c\u201d\u201e'

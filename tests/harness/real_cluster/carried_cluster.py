@@ -1,7 +1,5 @@
 """A followed cluster on which steps can be carried out, stepped by hand: a simulation, a session and its gate."""
 
-from __future__ import annotations
-
 from collections import deque
 from concurrent.futures import Future
 from functools import partial

@@ -1,7 +1,5 @@
 """Checks the connection to a simulation, without PowerShell."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from itertools import count

@@ -1,7 +1,5 @@
 """What a colleague can change of a VM that is off."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind

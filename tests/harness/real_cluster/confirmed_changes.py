@@ -3,8 +3,6 @@
 It shares no code with the table, and looks at the simulation itself instead of hvgui's readings of it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

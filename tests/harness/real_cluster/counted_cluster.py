@@ -1,7 +1,5 @@
 """Runs both scripts, with their parallel sessions, on mocks that count remote operations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Runs the real step that imports a VM on the mock cluster, and counts its remote operations."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The simulation is the truth. No step may run twice, hit another VM, be called do
 done, stay unsettled, or be missing from the recording.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ Each fact must be true, or be marked as last known or unknown. A setting counts 
 reading, and a last known one if it was at the time that it's marked with.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

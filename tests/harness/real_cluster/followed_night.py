@@ -1,7 +1,5 @@
 """Follows and records a small simulation, for tests of what is told of it afterward."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui import Lab

@@ -4,8 +4,6 @@ The fixture `follow` of the stories makes one: `followed = follow(record)`, then
 `followed.read(seconds)`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The imperfect practice cluster with its passing troubles, followed by a gate and mirrored by the PowerShell mocks."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

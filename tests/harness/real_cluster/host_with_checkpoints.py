@@ -1,7 +1,5 @@
 """A host whose first VM has changed since its checkpoints, and proposals for it without a session."""
 
-from __future__ import annotations
-
 import copy
 import uuid
 from typing import Any

@@ -1,7 +1,5 @@
 """The practice cluster on one morning after another, with `hvgui report` run on it."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A mail server and a web server on this computer's loopback, which keep what they get. Tests send to nothing else."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

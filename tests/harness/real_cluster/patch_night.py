@@ -1,7 +1,5 @@
 """A patch night on a followed simulation, stepped by hand, with an administrator who only does what hvgui offers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.cluster.records.changes import ClusterRecord

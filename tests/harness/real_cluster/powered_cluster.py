@@ -1,7 +1,5 @@
 """A simulated cluster whose VMs are read as on Hyper-V: running as soon as they have power."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.guest_report import GuestHeartbeat

@@ -1,7 +1,5 @@
 """Readings of a made-up cluster with noisy loads, for the tests and the benchmark of recordings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A request for each row of the general step, with what it needs first, and how to see its result in a simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

@@ -10,8 +10,6 @@
 lines without a process, for tests that take hundreds of readings. Neither contacts another computer.
 """
 
-from __future__ import annotations
-
 import json
 import queue
 import re

@@ -8,8 +8,6 @@ has changed there is then asked of the simulation. `ImitatedStepScript` needs no
 A script begins with the next reading, and ends when the simulation has done its work, as the real commands do.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

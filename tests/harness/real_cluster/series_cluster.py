@@ -1,7 +1,5 @@
 """A followed cluster with steps like their scripts: a move returns with its job, and refuses during a backup."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.cluster.records.changes import ClusterRecord

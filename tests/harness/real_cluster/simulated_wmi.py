@@ -4,8 +4,6 @@ A VM in a live migration is listed by both nodes, and its role is pending, then 
 that are about to wrap, and begin again on a VM's new node. Each node's clock is off by a different number of minutes.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 from math import isnan

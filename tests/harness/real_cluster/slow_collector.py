@@ -1,7 +1,5 @@
 """A ScriptedCluster whose collector hands over each part only when the test says so."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

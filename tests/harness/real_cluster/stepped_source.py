@@ -1,7 +1,5 @@
 """A source of readings without a thread: they come when a test or a benchmark asks for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.exchange.recording.live_readings import LightReading

@@ -3,8 +3,6 @@
 The test's own script and those of the steps really run. The polls and the inventories are made from the mock's state.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """The realistic inventory as a lab in which disks are added, and a case for each way in which that goes wrong."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """What each kind of request does, and a cluster for each check of Health that endangers something."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import permutations
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """A real cluster whose first VM has one device or service, and the requests that do something to that VM."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 

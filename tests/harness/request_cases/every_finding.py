@@ -1,7 +1,5 @@
 """A cluster for each kind of warning or critical finding, beside the same cluster without it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

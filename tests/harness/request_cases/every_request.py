@@ -1,7 +1,5 @@
 """One request of each type, for the small cluster."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWatch, WatchMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole, SwitchKind

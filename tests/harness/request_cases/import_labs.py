@@ -1,7 +1,5 @@
 """Exports and import requests on the realistic inventory."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Changes of memory on the realistic inventory that each break one condition of Dynamic Memory."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """For each condition of Migrate, a change of the realistic inventory that breaks it for ERP's way from OAK to ELM."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import deepcopy
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Random requests of the kinds that a runbook repeats, for a cluster as it is. The lab may refuse them."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable
 from random import Random

@@ -1,7 +1,5 @@
 """The fields of a request, nested ones too, and copies of a request in which one of them has another value."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import Enum
 from functools import cache

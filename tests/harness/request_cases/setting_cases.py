@@ -3,8 +3,6 @@
 A key with a dot is one of an inner table. The values fit the lab that `unusual_lab` returns.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec.structs import replace

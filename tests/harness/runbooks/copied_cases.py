@@ -1,7 +1,5 @@
 """The text that Copy PowerShell gives for every case of a runbook, on an imported cluster."""
 
-from __future__ import annotations
-
 import functools
 
 from msgspec.structs import replace

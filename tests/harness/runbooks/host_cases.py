@@ -1,7 +1,5 @@
 """The cases of `runbook_cases.py` on one host without a cluster, so that a new request gets one by itself."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

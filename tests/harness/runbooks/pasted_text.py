@@ -1,7 +1,5 @@
 """The text that Copy PowerShell gives for a case, its guards, and the real cluster into which it's pasted."""
 
-from __future__ import annotations
-
 import re
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Whole patch nights on the mock cluster: in one go, and interrupted at every moment and continued."""
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Iterator
 from typing import Any, NamedTuple

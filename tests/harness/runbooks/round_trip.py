@@ -1,7 +1,5 @@
 """The round trip of a lab: its runbook runs against the mock cluster, which must then be equal to the lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any

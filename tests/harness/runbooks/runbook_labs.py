@@ -1,7 +1,5 @@
 """A lab for tests of runbooks, and rehearsals in it: the script, and the real cluster before and after."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace

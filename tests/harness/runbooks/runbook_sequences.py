@@ -5,8 +5,6 @@ of Capacity, and other requests. Somebody then changes unrelated settings on the
 again by the collector, the cluster has to equal the lab, with those settings still changed.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import pkgutil

@@ -1,7 +1,5 @@
 """The fields of requests that don't reach a script, each with the reason. A field includes those nested in it."""
 
-from __future__ import annotations
-
 
 def _because(reason: str, fields: str, within: str = "") -> dict[str, str]:
     return {f"{within}{field}": reason for field in fields.split()}

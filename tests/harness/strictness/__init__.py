@@ -7,8 +7,6 @@ created it. Python warnings and exceptions in threads are made fatal by pytest, 
 Qt isn't imported until a test needs it, so the engine's tests start quickly and run on a machine without Qt.
 """
 
-from __future__ import annotations
-
 from tests.harness.strictness.expectations import expect_log, expect_qt_message
 from tests.harness.strictness.plugin import (
     pytest_cmdline_main,

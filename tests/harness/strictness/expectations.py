@@ -1,7 +1,5 @@
 """Collects log records and Qt messages during a test, and lets the test declare the ones that it expects."""
 
-from __future__ import annotations
-
 import logging
 import re
 from collections.abc import Callable, Iterator

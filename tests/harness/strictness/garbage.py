@@ -1,7 +1,5 @@
 """Collects garbage on the main thread while tests draw windows, and without going through all of pytest's objects."""
 
-from __future__ import annotations
-
 import gc
 
 _NEW_OBJECTS = 20_000

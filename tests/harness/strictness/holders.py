@@ -1,7 +1,5 @@
 """Finds the references that keep a leaked object alive."""
 
-from __future__ import annotations
-
 import gc
 import types
 

@@ -1,7 +1,5 @@
 """Keeps tests away from the user's own settings, data and caches."""
 
-from __future__ import annotations
-
 import gzip
 import importlib
 import json

@@ -1,7 +1,5 @@
 """Remembers which line of our code created an object, to report it if the object leaks."""
 
-from __future__ import annotations
-
 import sys
 import sysconfig
 from functools import cache

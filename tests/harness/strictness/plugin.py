@@ -1,7 +1,5 @@
 """The pytest hooks, which start and stop the checks and load Qt when it's needed."""
 
-from __future__ import annotations
-
 import gc
 import logging
 import sys

@@ -3,8 +3,6 @@
 They are set in the environment, so that the processes that tests start have them too. Nothing here imports Qt.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import locale

@@ -1,7 +1,5 @@
 """Threads and child processes that outlive their test."""
 
-from __future__ import annotations
-
 import functools
 import multiprocessing
 import multiprocessing.process

@@ -1,7 +1,5 @@
 """Timers, QThreads, pool work and top-level windows that outlive their test. Imports Qt: load it late."""
 
-from __future__ import annotations
-
 import functools
 import types
 import weakref

@@ -1,7 +1,5 @@
 """Finds the Python wrappers of objects that Qt may delete without telling PySide."""
 
-from __future__ import annotations
-
 import shiboken6
 from PySide6.QtGui import QStandardItem
 from PySide6.QtWidgets import QSpacerItem, QWidgetItem

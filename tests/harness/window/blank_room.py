@@ -1,7 +1,5 @@
 """Measures the blank room in a window from its pixels."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 _EDGE = 30

@@ -1,7 +1,5 @@
 """Reads the cards of the overview, and drags VMs over them. A real drag would wait for a real mouse."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPoint, QPointF, Qt
 from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent
 from PySide6.QtWidgets import QApplication, QWidget

@@ -1,7 +1,5 @@
 """What no card of a job may show, whatever the lab is like. Each story checks every card that it comes across."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Text that is shortened on purpose must be shown in full in its tooltip.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from unittest.mock import patch

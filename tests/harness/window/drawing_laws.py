@@ -3,8 +3,6 @@
 The expectations come from the records, the newest sample and the forecast, and never from the code that draws.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

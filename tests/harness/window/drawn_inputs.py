@@ -1,7 +1,5 @@
 """Fills a job's form with values that are drawn from a seed, as a user could enter them."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -3,8 +3,6 @@
 This way, the tests don't have to know how Qt treats HTML and mnemonics.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from xml.etree import ElementTree

@@ -1,7 +1,5 @@
 """Opens the dialog of every command, and finds the controls that the keyboard can't reach."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from PySide6.QtCore import QEvent, Qt

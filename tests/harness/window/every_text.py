@@ -1,7 +1,5 @@
 """Goes through every menu, page, tab and dialog of what is open, and collects what they say."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from PySide6.QtCore import QModelIndex

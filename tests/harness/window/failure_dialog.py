@@ -1,7 +1,5 @@
 """User actions in the dialog for failures."""
 
-from __future__ import annotations
-
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.features.failures.dialog import FailureDialog

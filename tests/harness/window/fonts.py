@@ -4,8 +4,6 @@ Pixels depend on the font, and every machine has other defaults. So the tests br
 `strictness.surroundings` hides those that are installed.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Finds the inputs of a job's dialog by itself, and knows other values for each kind of control."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path

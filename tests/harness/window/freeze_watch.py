@@ -4,8 +4,6 @@ A loop inside Qt never returns to Python, so no exception, thread or handler of 
 timer and `faulthandler` can. That timer counts processor time, which doesn't pass faster on a busy machine.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import signal
 from types import TracebackType

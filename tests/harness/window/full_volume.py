@@ -1,7 +1,5 @@
 """Steps for stories: a volume fills up, its page says so, and the user cures it with defaults only."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB

@@ -1,7 +1,5 @@
 """What a user does to a graph with the mouse, and what every graph has to answer."""
 
-from __future__ import annotations
-
 import csv
 import io
 

@@ -1,7 +1,5 @@
 """The command of every kind of job in the labs of `harmed_labs.py`, and how its dialog is opened."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.jobs.dialogs.dialog import JobDialog

@@ -1,7 +1,5 @@
 """Tells when a job of any kind has its forecast."""
 
-from __future__ import annotations
-
 from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob

@@ -1,7 +1,5 @@
 """Finds layouts that keep resizing each other. Nobody may see that, but it takes a whole processor."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QCoreApplication, QEvent, QObject
 from PySide6.QtWidgets import QWidget
 

@@ -1,7 +1,5 @@
 """Helpers for the stories of jobs: the right-click, and assertions about their graphs."""
 
-from __future__ import annotations
-
 import numpy as np
 from PySide6.QtCore import QPoint, QRect, Qt
 from PySide6.QtGui import QContextMenuEvent

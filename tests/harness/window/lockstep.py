@@ -5,8 +5,6 @@
 - `Pacing` is on. What it defers is finished after each click or key, before any news of the engine or a worker.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import math

@@ -1,7 +1,5 @@
 """Opens the Migrate dialog without the menu, and in one go."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import TaskKind

@@ -1,7 +1,5 @@
 """A session without an engine: the test itself decides what happens, and when."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from pathlib import Path
 

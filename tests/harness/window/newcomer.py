@@ -1,7 +1,5 @@
 """A user who clicks through a whole story. `tests/stories/test_four_dialogs.py` shows how."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """Finds what is wrong with a page on a small screen, or for a user without a mouse."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from PySide6.QtCore import QPoint, QRect, Qt

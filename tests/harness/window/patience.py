@@ -4,8 +4,6 @@ A fixed short limit would fail on a busy machine, and a long one lets a failing 
 nothing is at work that could still change the window.
 """
 
-from __future__ import annotations
-
 import contextlib
 import reprlib
 import sys

@@ -1,7 +1,5 @@
 """A lab that the test plays by hand, and the plainest job in it."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes

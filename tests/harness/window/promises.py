@@ -1,7 +1,5 @@
 """What a dialog has promised when its button is pressed, and where the lab differs from that afterward."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any

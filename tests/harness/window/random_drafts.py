@@ -1,7 +1,5 @@
 """Opens a job's dialog on a random object, and changes its inputs at random, as a user can."""
 
-from __future__ import annotations
-
 from random import Random
 
 from PySide6.QtWidgets import QCheckBox

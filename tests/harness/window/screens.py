@@ -1,7 +1,5 @@
 """Screens of given sizes for windows that are drawn without one."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QRect, QSize
 from PySide6.QtWidgets import QApplication, QDialog, QMainWindow, QWidget

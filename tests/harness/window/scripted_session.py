@@ -1,7 +1,5 @@
 """A session for GUI tests that simulates nothing. The test supplies its frames and answers its requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from concurrent.futures import Future
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Collects all that a widget and its children show, for the comparison of `two_worlds`."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import zlib

@@ -1,7 +1,5 @@
 """A lab with the real engine but without a thread, a file or a window. Its clock only moves when the test says so."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 

@@ -1,7 +1,5 @@
 """User actions for GUI stories: select an object, run a command, find the dialog, click a button."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """The labs of the random walk: made-up ones of extreme sizes, and imports of imperfect inventories."""
 
-from __future__ import annotations
-
 import json
 import random
 from pathlib import Path

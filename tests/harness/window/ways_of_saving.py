@@ -1,7 +1,5 @@
 """The ways in which the window writes a file. Each begins with a window that shows the source's lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cached_property
 from pathlib import Path

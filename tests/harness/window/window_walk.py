@@ -8,8 +8,6 @@ the same seed can part. A fault therefore comes with the actions before it. A fr
 It doesn't need pytest, so that `tests/bench/searches/random_walk.py` can walk far.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """`verify` accepts every lab that hvgui wrote: random requests and failures, left at any point of any instant."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import cache, partial

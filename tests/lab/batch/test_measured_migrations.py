@@ -1,7 +1,5 @@
 """Measured migrations: optional columns, invalid files, and how closely the engine matches them."""
 
-from __future__ import annotations
-
 import os
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Rehearsals: the article's experiment, working sets that outrun the link, crashes and cancels in mid-copy."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from pathlib import Path
 

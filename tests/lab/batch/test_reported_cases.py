@@ -1,7 +1,5 @@
 """Bugs reported for other cluster tools, replayed here with the correct outcome."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

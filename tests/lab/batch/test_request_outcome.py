@@ -1,7 +1,5 @@
 """A request's outcome is reported when its work ends. The scenarios are in `tests/data/outcomes`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

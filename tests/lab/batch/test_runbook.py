@@ -1,7 +1,5 @@
 """A rehearsal is exported as a script, which runs in real PowerShell against a mock cluster."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from itertools import product

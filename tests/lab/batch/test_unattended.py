@@ -1,7 +1,5 @@
 """Running a lab without a window."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

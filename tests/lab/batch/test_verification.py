@@ -1,7 +1,5 @@
 """`hvgui verify` reports only real differences."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Callable

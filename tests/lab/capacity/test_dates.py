@@ -1,7 +1,5 @@
 """Until when resources last: trends, jumps, ranges, and the same dates in Health."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import timedelta
 

@@ -1,7 +1,5 @@
 """Growth that isn't a straight line: its range, its findings, and that the nearest date leads."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from datetime import timedelta
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Capacity on a standalone host counts its memory and its drives."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

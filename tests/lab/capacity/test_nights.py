@@ -1,7 +1,5 @@
 """The patch nights of the options leave out work that can't change them. The work is counted, never timed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

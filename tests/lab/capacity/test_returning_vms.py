@@ -1,7 +1,5 @@
 """An outage doesn't make the capacity last longer."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

@@ -1,7 +1,5 @@
 """The room for more VMs: published examples, imperfect clusters, and the simulated failover as its judge."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ Each query and part of a sound inventory is withheld in turn. What depends on it
 the withheld values are changed in the whole inventory, and the figure has to change with them.
 """
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from pathlib import Path

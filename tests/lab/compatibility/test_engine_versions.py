@@ -1,7 +1,5 @@
 """Labs of another engine version without stored moments: their past is calculated again and compared."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from pathlib import Path

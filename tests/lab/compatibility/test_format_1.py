@@ -1,7 +1,5 @@
 """The old forms of records in saved states of format 1 are converted when a state is loaded."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Callable

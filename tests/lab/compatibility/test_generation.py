@@ -1,7 +1,5 @@
 """A reference night: any change to its events requires a higher engine generation."""
 
-from __future__ import annotations
-
 import hashlib
 
 from hvgui.cluster.records.changes import ClusterRecord

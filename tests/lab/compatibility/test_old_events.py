@@ -1,7 +1,5 @@
 """Events of labs up to 0.4 get their details when the file is converted. Their objects are found by whole names."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

@@ -1,7 +1,5 @@
 """The commands of an older lab are fitted into the replay, and none is dropped without a word."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

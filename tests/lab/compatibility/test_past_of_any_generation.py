@@ -1,7 +1,5 @@
 """Every command of a lab can be gone to and branched from, whichever generation of the engine simulated it."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

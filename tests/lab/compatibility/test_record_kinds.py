@@ -4,8 +4,6 @@ Run this file as a script to record the kinds of a new file version. Nothing in 
 of hvgui is out, so the script only replaces a record if it's told that this version isn't: `--unreleased MAJOR.MINOR`.
 """
 
-from __future__ import annotations
-
 import argparse
 import enum
 import sys

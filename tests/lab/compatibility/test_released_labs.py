@@ -1,7 +1,5 @@
 """Labs from released versions open completely, show their saved history, and can be continued."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections import Counter

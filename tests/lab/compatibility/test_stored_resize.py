@@ -1,7 +1,5 @@
 """A resize that a lab stored before file version 17 took no time, so the commands after it still find their VM free."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from pathlib import Path

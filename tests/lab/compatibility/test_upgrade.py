@@ -1,7 +1,5 @@
 """A hand-built lab of file version 1 opens, keeps its history, and is backed up."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import sqlite3

@@ -1,7 +1,5 @@
 """What the reports share about one state of a cluster changes none of their results."""
 
-from __future__ import annotations
-
 import random
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """A trial waits for everything that can still stop or start a VM, and for nothing else."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A lab that a full disk has driven into memory returns to its file when there is room again."""
 
-from __future__ import annotations
-
 import errno
 import shutil
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Lab locations: SQLite URIs, links, network drives and read-only folders."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sqlite3

@@ -1,7 +1,5 @@
 """After the process is killed, every acknowledged command is there and the world is identical."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """Logs left behind by killed sessions are applied only to their own lab."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

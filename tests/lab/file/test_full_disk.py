@@ -1,7 +1,5 @@
 """However little room there is, an intact lab of any version can be looked at, and is never called damaged."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Damaged, foreign, newer or malicious files get one error message and stay unchanged."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import sqlite3

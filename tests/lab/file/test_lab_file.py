@@ -1,7 +1,5 @@
 """The lab file: what is saved, write access, and what happens when it can't be written."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import sqlite3

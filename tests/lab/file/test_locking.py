@@ -1,7 +1,5 @@
 """What a crash leaves beside a shared lab has the lab's permissions, so that it shuts out no colleague."""
 
-from __future__ import annotations
-
 import os
 import stat
 import sys

@@ -1,7 +1,5 @@
 """Per-VM performance data: round trips, reading a single VM, and detecting damage."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Older performance data is thinned, so that a year-old lab stays small and its graphs accurate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from pathlib import Path

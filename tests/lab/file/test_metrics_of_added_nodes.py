@@ -1,7 +1,5 @@
 """Performance data when nodes are added or removed: no gaps, and no data before a node was added."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """The states before and after commands: small, exact, and never a reason to lose anything else."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import random

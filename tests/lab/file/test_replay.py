@@ -1,7 +1,5 @@
 """Replaying the journal gives an identical world, for any requests, timing and speed."""
 
-from __future__ import annotations
-
 import inspect
 import time
 from concurrent.futures import Future

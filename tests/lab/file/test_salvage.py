@@ -1,7 +1,5 @@
 """Recovering a damaged lab saves what is readable and reports what was lost."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Labs are written atomically, by one writer, and leave no temporary files."""
 
-from __future__ import annotations
-
 import errno
 import signal
 import sqlite3

@@ -1,7 +1,5 @@
 """Only a closed lab on which nobody has worked is ever removed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.lab.file.unused_labs import remove_if_untouched

@@ -1,7 +1,5 @@
 """VM settings in a lab file are saved, replayed and undone like everything else."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.cluster.records.vm_settings import DvdImage, IntegrationService

@@ -1,7 +1,5 @@
 """Every kind of forecast matches what then happens in the full simulation of a busy small company."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 

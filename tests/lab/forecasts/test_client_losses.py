@@ -1,7 +1,5 @@
 """A forecast counts the connections and streams that clients lose, or has None for them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """How the losses of clients add up from the tasks and the harm of a forecast."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Forecasts match what happens, whether they run in a process or in a thread."""
 
-from __future__ import annotations
-
 import multiprocessing
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Known traffic can overload a link. One of 1 Gbit/s carries 118 MB/s."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

@@ -1,7 +1,5 @@
 """The findings that a job's trial compares: when one is there, and when it's graver than before."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

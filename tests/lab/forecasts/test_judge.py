@@ -1,7 +1,5 @@
 """The judge's color and warnings don't depend on the words of an entrance."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Which reasons the judge gives, in which order, and which words may stand for them."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

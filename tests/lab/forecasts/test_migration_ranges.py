@@ -1,7 +1,5 @@
 """The forecast of a migration is possible in itself, whatever the kind, the release, the VM and the link."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st

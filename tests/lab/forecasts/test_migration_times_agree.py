@@ -1,7 +1,5 @@
 """Migrate, several migrations, Drain, Balance and the patch night tell the same about the same VM."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A job says what its trial shows beside the margins, and a cure withdraws that."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

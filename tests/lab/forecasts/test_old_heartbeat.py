@@ -1,7 +1,5 @@
 """A heartbeat from before a shutdown says nothing about the next start."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A preview matches what then happens in the lab."""
 
-from __future__ import annotations
-
 import itertools
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A shared disk is redirected away from its volume's owner. That is a note, unless its VM then starves."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A request that starts a VM from off is red if other VMs build on its disk, whichever request that is."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Further runs of one request, and previews and forecasts of several requests."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Comparing a cluster with and without SLAT or drivers doesn't change the lab."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

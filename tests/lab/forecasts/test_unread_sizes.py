@@ -1,7 +1,5 @@
 """A size or a path that wasn't read widens a forecast, and neither passes nor refuses a request."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

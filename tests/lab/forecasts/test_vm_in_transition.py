@@ -1,7 +1,5 @@
 """A VM that was read between two states may be stuck. Jobs warn of that until a poll clears it, and refuse nothing."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

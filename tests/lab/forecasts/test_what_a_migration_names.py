@@ -1,7 +1,5 @@
 """A migration names checkpoints with memory, a guest cluster that evicts its member, and another subnet."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

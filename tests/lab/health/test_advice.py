@@ -1,7 +1,5 @@
 """Findings and reports say what an administrator would: the important VM, the cause, and the cost."""
 
-from __future__ import annotations
-
 from datetime import date
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Each bad value of each state that the collector writes gives a finding, and a failed witness has failed."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What Health and Capacity tell each other: accepted risks, and memory that is enough."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

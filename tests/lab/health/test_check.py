@@ -1,7 +1,5 @@
 """The health check of whole clusters: the nine problems of November, their fixes, and what is new a month later."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

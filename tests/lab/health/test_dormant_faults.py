@@ -1,7 +1,5 @@
 """Each dormant fault of an inventory is one finding, and harmless ones give no warning."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from functools import cache

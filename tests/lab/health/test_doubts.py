@@ -1,7 +1,5 @@
 """One thing is wrong in the inventory of a sound cluster: it gives one finding, and no card promises too much."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

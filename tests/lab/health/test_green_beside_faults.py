@@ -1,7 +1,5 @@
 """No answer on a real cluster is green, or calls a finding gone, beside a fault that says otherwise."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Where moving files doesn't help, the fix of a full volume or pool makes it larger."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

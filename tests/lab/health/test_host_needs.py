@@ -1,7 +1,5 @@
 """What ties an imported VM to some nodes is a rule of the simulation, of the N-1 filter, of balancing and of Health."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

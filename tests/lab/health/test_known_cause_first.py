@@ -1,7 +1,5 @@
 """What keeps a VM from working is said first and once, and a passing or offline state isn't taken for a lasting one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The overview, Validate and Health show a fact in the same words, and with the same rating."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import combinations
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Findings that are gone only in the lab are told, because the real cluster still has them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Health states no more than was read, and calls no finding gone that has got worse."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

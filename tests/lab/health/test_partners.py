@@ -1,7 +1,5 @@
 """Health and jobs on domain controllers that are down, and on partners that share a node."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Health reads the margins by which jobs are judged, and names the same VMs."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

@@ -1,7 +1,5 @@
 """Health finds what is wrong with replicas, backups and disk chains, and is silent on what only looks wrong."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Every finding names the questions that it changes, and no card says yes beside one that casts doubt on it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Three rules for every kind of finding. A new kind, or a new bad value of an inventory, is tried by itself."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import permutations, product
 

@@ -1,7 +1,5 @@
 """Health on a standalone host: its three cards, its own findings, and no check that needs a cluster."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

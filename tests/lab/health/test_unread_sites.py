@@ -1,7 +1,5 @@
 """The loss of a site is unknown until somebody says where the storage and the witness are."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

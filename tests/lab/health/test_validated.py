@@ -1,7 +1,5 @@
 """Health takes the results of Validate by their codes: each cause once, under a key that doesn't change."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The work of an import and of Health grows no faster than the number of VMs, also on a full or sick cluster."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Callable

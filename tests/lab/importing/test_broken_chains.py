@@ -1,7 +1,5 @@
 """Whatever is wrong with the checkpoints of an inventory, the lab gets a tree, and can work with it."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Past migrations are found in the events, and calibrate the times of the engine."""
 
-from __future__ import annotations
-
 import json
 import random
 from datetime import timedelta

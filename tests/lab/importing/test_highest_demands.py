@@ -1,7 +1,5 @@
 """The highest memory demand of each VM outlasts later and incomplete polls."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A lab from an inventory keeps the memory and the space that were read, although its clock begins at midnight."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

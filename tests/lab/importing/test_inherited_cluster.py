@@ -1,7 +1,5 @@
 """The sample that isn't perfect: its files, what their import finds, and the places that take its name."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Only a poll's answer on a VM says whether it may be stuck between two states."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

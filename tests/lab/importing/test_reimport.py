@@ -1,7 +1,5 @@
 """A new reading of a cluster: what was read wins, and the lab's own settings stay for the rest."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

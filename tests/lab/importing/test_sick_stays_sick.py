@@ -1,7 +1,5 @@
 """What was down when a cluster was read stays down in its lab, until its cause is mended or a user tries it again."""
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Callable

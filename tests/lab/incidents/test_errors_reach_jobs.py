@@ -1,7 +1,5 @@
 """An error in Windows' logs reaches the jobs on what it names, and worse logs never give a better answer."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """No event that was read gets lost, whatever the logs contain."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from itertools import product

@@ -1,7 +1,5 @@
 """A lab's events give the account of every incident, and it agrees with the states that the VMs went through."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 

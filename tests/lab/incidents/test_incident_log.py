@@ -1,7 +1,5 @@
 """Outages are read from a lab's events, even if there are more events than the window initially loads."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

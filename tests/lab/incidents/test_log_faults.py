@@ -1,7 +1,5 @@
 """Health and the jobs know what the account of the logs knows, and no more."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 from functools import cache

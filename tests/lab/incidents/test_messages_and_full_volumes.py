@@ -1,7 +1,5 @@
 """Windows' own messages in the account, and the stories that need one event's fields: full volumes and names."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """What may be concluded about nodes from Windows' events, also from incomplete logs and wrong clocks."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A logged error is one finding, warns only the jobs that it endangers, and ends with the right success."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

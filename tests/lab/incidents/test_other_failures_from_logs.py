@@ -1,7 +1,5 @@
 """What Windows' events tell besides the loss of a node. The sequences follow published logs, with our own names."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

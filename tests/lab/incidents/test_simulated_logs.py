@@ -1,7 +1,5 @@
 """Who logs what in a simulation, and what its logs then tell."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.changes import ClusterRecord

@@ -3,8 +3,6 @@
 The nodes are A, B and C. A name that ends in `_at` is a moment, in seconds after midnight.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

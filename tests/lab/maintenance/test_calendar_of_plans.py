@@ -1,7 +1,5 @@
 """A plan for an imported cluster has its real dates, and the load of that night."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

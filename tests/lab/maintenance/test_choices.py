@@ -1,7 +1,5 @@
 """The choices of a maintenance plan get sensible defaults, and mistakes get one sentence."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

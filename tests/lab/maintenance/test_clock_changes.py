@@ -1,7 +1,5 @@
 """A night in which the clocks may change isn't promised by its length on an ordinary day."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

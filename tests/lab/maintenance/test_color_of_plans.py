@@ -1,7 +1,5 @@
 """A plan has one color, which is never green if that of its drain or its shutdown isn't."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What a cluster could still lose agrees with the assessment, and is never more than the simulation survives."""
 
-from __future__ import annotations
-
 from itertools import combinations, pairwise
 from random import Random
 

@@ -1,7 +1,5 @@
 """A maintenance plan says what to know, the worst first, and each of its alternatives removes its finding."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The last patch night beside its forecast, and what the next plan learns from it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A night that leaves VMs elsewhere says so if a failure then leaves more of them down."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """Health, the plan and its runbook agree on a cluster with a failing drive, two copies, no witness and tied VMs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A plan only needs a change in the lab for a trouble that this change removes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Which findings of a night give a plan its color, and with which code and subject."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

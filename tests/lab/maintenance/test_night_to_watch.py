@@ -1,7 +1,5 @@
 """The plan of a night that begins now."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A forecast is what the lab does with the plan's requests, wherever it's calculated, and it changes nothing."""
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import re

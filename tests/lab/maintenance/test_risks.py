@@ -1,7 +1,5 @@
 """What a plan says about a node that doesn't come back, or another that fails meanwhile, is what then happens."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A shortcut saves what it says, names its price, and is only offered where the cluster allows it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

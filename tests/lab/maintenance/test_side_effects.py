@@ -1,7 +1,5 @@
 """A night answers for what its drains would: its last partners, and what is worse while nodes are down or after it."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """Time slices, pauses, steps and requests during playback don't affect the simulation's results."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from concurrent.futures import Future

@@ -1,7 +1,5 @@
 """Finished tasks are restored after undo, redo, viewing the past, reopening and a crash."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path

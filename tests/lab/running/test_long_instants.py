@@ -1,7 +1,5 @@
 """The engine stays responsive when many events happen at once, as after a SAN failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from functools import partial

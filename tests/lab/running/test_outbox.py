@@ -1,7 +1,5 @@
 """The outbox: what is coalesced, what is thinned, and what is never dropped."""
 
-from __future__ import annotations
-
 import numpy as np
 from msgspec.structs import replace
 

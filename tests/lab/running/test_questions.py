@@ -1,7 +1,5 @@
 """Long calculations run in the background, can be canceled or replaced, and are never lost."""
 
-from __future__ import annotations
-
 import multiprocessing
 import threading
 import time

@@ -1,7 +1,5 @@
 """The session with its thread, as the window uses it: opening, requests, playback, saving and closing."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Iterator

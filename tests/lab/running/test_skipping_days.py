@@ -1,7 +1,5 @@
 """Skipping days ahead, as to a maintenance window, only calculates the performance data that the lab then keeps."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from hvgui.cluster.values.units import NANOSECONDS

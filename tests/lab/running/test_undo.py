@@ -1,7 +1,5 @@
 """Undo, redo, viewing the past, and branches, tested without a thread."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from functools import partial

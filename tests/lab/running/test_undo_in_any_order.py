@@ -1,7 +1,5 @@
 """Any order of requests, undo, redo and branching keeps the lab consistent and replayable (a Hypothesis test)."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Undo and history through a session, with its thread and processes."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

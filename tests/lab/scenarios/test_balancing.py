@@ -1,7 +1,5 @@
 """A scenario's load balancing settings are saved in a lab that replays identically."""
 
-from __future__ import annotations
-
 import sqlite3
 from contextlib import closing
 from pathlib import Path

@@ -3,8 +3,6 @@
 A key controls the values that differ between two settings of it. All others have to stay as they were.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Scenarios that clone or import VMs, and their error messages."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A scenario's VM has the disks that its generation can start from."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Scenarios declare base images, and build VMs on them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

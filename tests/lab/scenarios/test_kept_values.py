@@ -1,7 +1,5 @@
 """A request leaves alone the settings that it doesn't name, and an empty value clears one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

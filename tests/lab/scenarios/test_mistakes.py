@@ -1,7 +1,5 @@
 """Each mistake in a scenario gets one message with the file, the location and the fix."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Scenarios that configure nodes: what validation finds, and what can't be started as a result."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The law that no request erases what it doesn't name, for every request in the catalogue."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 from typing import Any

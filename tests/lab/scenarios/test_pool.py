@@ -1,7 +1,5 @@
 """Scenarios describe a pool of Storage Spaces Direct, and the shipped ones end as their comments say."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

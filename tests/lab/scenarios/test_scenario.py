@@ -1,7 +1,5 @@
 """A scenario's settings are applied to the cluster, with objects identified by name."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Scenarios that refer to snapshots by name, and the shipped night scenario with growth, a full volume and merges."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

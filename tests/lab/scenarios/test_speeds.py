@@ -1,7 +1,5 @@
 """Requests read a short spelling as bits only where it's the speed of a network."""
 
-from __future__ import annotations
-
 from hvgui import Lab
 
 

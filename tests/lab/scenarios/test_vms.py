@@ -1,7 +1,5 @@
 """Scenarios that change memory, processors and drivers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Every validation test passes on a healthy cluster, and finds the faults that it is meant to find."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The problems that validation finds can be simulated and fixed in a running lab."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

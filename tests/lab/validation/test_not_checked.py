@@ -1,7 +1,5 @@
 """A test without its data is Not checked: never a success, and never a failure that was made up."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A whole validation: tests that don't apply or are skipped, canceling, and duration."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Background analyses report results as they arrive, cancel quickly, and give the same results anywhere."""
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import threading

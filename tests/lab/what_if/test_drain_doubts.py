@@ -1,7 +1,5 @@
 """A drain has the same doubts in What if as in its own forecast."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The forecast of any failure is what the lab then does, and it's never green on a guess."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """What-if about sites, racks and chassis: does the cluster survive the loss of one?"""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Optimize and What If agree on N-1 capacity."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 

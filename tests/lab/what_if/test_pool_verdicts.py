@@ -1,7 +1,5 @@
 """The assessment, What if and the report count the drives and nodes of Storage Spaces Direct, and agree."""
 
-from __future__ import annotations
-
 import json
 from html import escape
 from pathlib import Path

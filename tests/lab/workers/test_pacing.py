@@ -1,7 +1,5 @@
 """Simulation speed: deadlines, pauses and the effective speed."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The worker pool: its size limit and priority on Windows, crashes, and shutdown."""
 
-from __future__ import annotations
-
 import ctypes
 import sys
 from collections.abc import Callable

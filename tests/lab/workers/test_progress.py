@@ -1,7 +1,5 @@
 """Restoring a past state reports its progress and can be canceled."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import threading

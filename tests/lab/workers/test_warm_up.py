@@ -1,7 +1,5 @@
 """A worker imports some modules by name, and nobody sees it if that fails."""
 
-from __future__ import annotations
-
 from importlib.util import find_spec
 
 from hvgui.lab.forecasts.forecast_pool import WARMED_MODULES

@@ -1,7 +1,5 @@
 """Previews go to the first worker, which has the state of the one before, and other work keeps out of their way."""
 
-from __future__ import annotations
-
 import os
 from concurrent.futures import Executor, Future
 from concurrent.futures.process import BrokenProcessPool

@@ -1,7 +1,5 @@
 """The connection check names what a failed query of the collector costs, and only its details have names."""
 
-from __future__ import annotations
-
 import json
 
 from hvgui.real_cluster.checking.collector_checks import collector_checks, inventory_root

@@ -1,7 +1,5 @@
 """Checking a connection names each failed query with its remedy, and shows a wrong meaning."""
 
-from __future__ import annotations
-
 import json
 import re
 

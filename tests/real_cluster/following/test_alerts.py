@@ -1,7 +1,5 @@
 """The alerts of `hvgui follow --notify`: one for each cause and one for its end, also across restarts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Windows' events get from the nodes into the session and its recording, once each."""
 
-from __future__ import annotations
-
 from contextlib import closing, contextmanager
 from math import inf
 

@@ -1,7 +1,5 @@
 """Forecasts of a followed cluster's migrations and drains are fixed at the start, and learn from the results."""
 
-from __future__ import annotations
-
 import threading
 from statistics import mean
 

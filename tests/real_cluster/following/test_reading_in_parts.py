@@ -1,7 +1,5 @@
 """A followed cluster opens with its first light reading. Settings come node by node, or for one VM."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from math import inf, isnan
 from pathlib import Path

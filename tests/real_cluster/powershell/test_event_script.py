@@ -1,7 +1,5 @@
 """Get-IncidentEvents in PowerShell, on logs that evaluate its queries."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """Windows' reason for a failed query is told once and recorded, and nodes are found under either form of their name."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from pathlib import Path
 

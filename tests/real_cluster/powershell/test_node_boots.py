@@ -1,7 +1,5 @@
 """A node's last boot, from the answers about its clock."""
 
-from __future__ import annotations
-
 from hvgui.real_cluster.powershell.node_boots import NodeBoots
 from hvgui.real_cluster.powershell.protocol import ClockRow, Part, QueryFailure, Rows
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer

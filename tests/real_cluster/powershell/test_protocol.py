@@ -1,7 +1,5 @@
 """Bad lines are skipped with a reason, and counters become rates whatever they do."""
 
-from __future__ import annotations
-
 import io
 from math import isnan
 

@@ -1,7 +1,5 @@
 """After access was denied, nothing signs in again until the user asks, because that could lock the account."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """A node whose logs were read in vain gets a rest."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.real_cluster.powershell.protocol import Answer, Part, QueryFailure

@@ -1,7 +1,5 @@
 """A PowerShellSource on a simulation: what its readings say, its pace, and what it survives."""
 
-from __future__ import annotations
-
 import queue
 import sys
 import threading

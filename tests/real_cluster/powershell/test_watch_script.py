@@ -1,7 +1,5 @@
 """Watch-HvguiCluster.ps1 by its text and syntax tree: it can only read, and asks for what Windows has."""
 
-from __future__ import annotations
-
 import functools
 import json
 import re

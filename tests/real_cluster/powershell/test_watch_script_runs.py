@@ -1,7 +1,5 @@
 """Watch-HvguiCluster.ps1 in PowerShell, on mocks that a simulation answers."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import subprocess

@@ -1,7 +1,5 @@
 """A VM's role and its summary, which have different ages, make one state."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

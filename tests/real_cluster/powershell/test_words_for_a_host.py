@@ -3,8 +3,6 @@
 `tests/requests/checks/test_words_on_a_host.py` does the same for requests.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 from math import inf

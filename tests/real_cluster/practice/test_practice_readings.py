@@ -1,7 +1,5 @@
 """The readings of a simulation tell what a real cluster would tell, and no more."""
 
-from __future__ import annotations
-
 import json
 
 import numpy as np

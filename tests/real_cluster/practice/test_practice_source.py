@@ -1,7 +1,5 @@
 """The practice cluster by a clock that the test moves: what happens on it, and that it stays as it was."""
 
-from __future__ import annotations
-
 import queue
 from pathlib import Path
 

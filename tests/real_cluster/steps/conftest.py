@@ -1,7 +1,5 @@
 """Most tests of steps read the same cluster and rehearse the same requests, so these are kept."""
 
-from __future__ import annotations
-
 import pickle
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Host ratings for all four kinds of placement: free resources decide, blockers are named, and the goal applies."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

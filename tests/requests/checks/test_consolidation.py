@@ -1,7 +1,5 @@
 """How many more VMs of a kind fit, limited by static or dynamic memory, virtual processors, or their number."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

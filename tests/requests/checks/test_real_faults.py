@@ -1,7 +1,5 @@
 """A fault that only the real cluster has is named wherever it can spoil what the lab shows."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

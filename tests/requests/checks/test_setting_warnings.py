@@ -1,7 +1,5 @@
 """A setting warns exactly if Health has a new finding a moment later."""
 
-from __future__ import annotations
-
 from itertools import product
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """A standalone host is never sent to another node, and its own words leave the user's names alone."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Every condition of Add disk on an imported cluster, with its fix."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import Controller, DiskKind

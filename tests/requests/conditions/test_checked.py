@@ -1,7 +1,5 @@
 """The list behind What was checked."""
 
-from __future__ import annotations
-
 from hvgui.requests.conditions.checked import CheckedCondition, ConditionState, checked_detail
 from hvgui.requests.conditions.memory import DYNAMIC_MEMORY
 

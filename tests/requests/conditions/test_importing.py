@@ -1,7 +1,5 @@
 """Every condition of Import on an imported cluster: it's refused, warned of, or named as unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any

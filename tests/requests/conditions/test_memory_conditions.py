@@ -1,7 +1,5 @@
 """Each condition of Dynamic Memory is refused, warned of, forecast or named as unknown, and a sound VM is quiet."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import GIB

@@ -1,7 +1,5 @@
 """Every condition of Migrate is refused, warned of or named as unknown, and a sound VM stays quiet."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The lists of Checkpoint, Move storage, Export and New VM: none passes what is wrong, or what wasn't read."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import TIB

@@ -1,7 +1,5 @@
 """A VM that was created in an imported lab has no facts that weren't read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Each action that Azure Local limits gets its warning in the lab and in its step, and no other does."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The refusal for a busy VM says what the VM is doing."""
 
-from __future__ import annotations
-
 import re
 
 from hvgui.cluster.cluster import Cluster

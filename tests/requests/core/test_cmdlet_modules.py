@@ -1,7 +1,5 @@
 """Every cmdlet that leaves the program has its module, and no name of the user's is taken for a cmdlet."""
 
-from __future__ import annotations
-
 import json
 import re
 

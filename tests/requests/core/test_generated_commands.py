@@ -1,7 +1,5 @@
 """Every request's PowerShell parses, fits its release's cmdlets, and holds each name as one literal."""
 
-from __future__ import annotations
-
 import enum
 import functools
 from typing import Any

@@ -1,7 +1,5 @@
 """A standalone host refuses the requests that declare that they need a cluster, and never runs their own checks."""
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.cluster import Cluster

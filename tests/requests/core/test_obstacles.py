@@ -1,7 +1,5 @@
 """What the cluster does by itself skips the warnings of a check, and meets the same obstacles."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 

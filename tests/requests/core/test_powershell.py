@@ -1,7 +1,5 @@
 """Names come from untrusted inventories and users paste the PowerShell, so no name may ever run as code."""
 
-from __future__ import annotations
-
 import enum
 import random
 from typing import Any

@@ -1,7 +1,5 @@
 """A warning can't be made without its code and its object."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.requests.core.needs import UnreadFact

@@ -1,7 +1,5 @@
 """Whatever state a VM is in, the first step that a refusal advises is accepted."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """What a request declares about its VM is what the engine does."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

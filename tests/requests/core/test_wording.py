@@ -1,7 +1,5 @@
 """The texts for partitions and random failures in a cluster of the maximum size."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

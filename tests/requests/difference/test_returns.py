@@ -1,7 +1,5 @@
 """Revert and Apply name each setting that goes back. The engine's own result is the judge."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

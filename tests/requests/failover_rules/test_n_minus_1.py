@@ -1,7 +1,5 @@
 """The N-1 rule: what it says about a failure, and that the simulated failover does just that."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """The failover on a copy: where and when each VM restarts, and what Dynamic Memory and saves do meanwhile."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any, NamedTuple
 

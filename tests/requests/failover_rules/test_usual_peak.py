@@ -1,7 +1,5 @@
 """N-1 capacity is judged in the busiest hour of the week, and every place gives that answer."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest import mock
 

@@ -1,7 +1,5 @@
 """What can't be seen follows from what a job does."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from functools import cache
 

@@ -1,7 +1,5 @@
 """What was read of a drive's file system, and of the space of a cluster disk, reaches Health and the jobs."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind

@@ -1,7 +1,5 @@
 """Partitions and failures of storage warn of what they stop, and a warning offers the fix of its finding."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Forecasts and dialogs tell the findings that the simulation runs without, in Health's words and in view."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A job repeats some findings of Validate under Health's keys, so that accepting one in Health reaches the job."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """A fault of a network only reaches the jobs that send their data over it."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

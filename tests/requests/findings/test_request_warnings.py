@@ -1,7 +1,5 @@
 """Every check of Health with every kind of request: the request warns, or the table says that it isn't endangered."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import NoReturn
 

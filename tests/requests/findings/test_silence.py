@@ -1,7 +1,5 @@
 """A finding reaches the jobs on its objects, unless its entry in the catalogue says why not."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 import pytest

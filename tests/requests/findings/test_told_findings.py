@@ -1,7 +1,5 @@
 """A check's own warning takes the place of a finding only if it's about the same object."""
 
-from __future__ import annotations
-
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.requests.core.problems import LITTLE_ROOM, space_warning
 from hvgui.requests.findings.request_warnings import with_findings

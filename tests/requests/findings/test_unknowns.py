@@ -1,7 +1,5 @@
 """What a request is told about checks that couldn't run, in Python and on the command line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

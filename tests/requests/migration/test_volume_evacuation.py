@@ -1,7 +1,5 @@
 """Which VMs are proposed to leave a volume, and where they go."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Network adapters: which switches they can use, how many a VM can have, and when they can be added or removed."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

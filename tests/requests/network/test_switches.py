@@ -1,7 +1,5 @@
 """Virtual switches: where one can be added, changed and removed, and which nodes can host the VMs that use it."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """New servers: valid settings, defaults, and the warnings before they join the cluster or are removed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

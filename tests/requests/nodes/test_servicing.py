@@ -1,7 +1,5 @@
 """Installing updates and memory, and making a VM highly available: what is refused."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A failure that left VMs down before a job still counts those that the job adds."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Which differences between the margins with and without a job get a warning."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.afterward import StandingQuestion

@@ -1,7 +1,5 @@
 """The assessment of a cluster, and what a change makes worse."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui import Lab

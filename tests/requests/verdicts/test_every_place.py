@@ -1,7 +1,5 @@
 """Every place shows the same verdict on the failure of a node, and none is better when less is known."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The verdict on a failure: its four values, its reasons, and what facts that weren't read do to it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

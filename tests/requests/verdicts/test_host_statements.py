@@ -1,7 +1,5 @@
 """A standalone host gets three verdicts of its own, and none on failures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The rule, the simulation, the window and the validation say the same about one failure of a real cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A quick bound never rules out what its full calculation finds, and a peak includes the largest burst."""
 
-from __future__ import annotations
-
 from functools import cache
 from random import Random
 

@@ -1,7 +1,5 @@
 """Each statement of an assessment: when it's made, what it's about, and what it says in both tenses."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -3,8 +3,6 @@
 `tests/bench/searches/wrong_yes.py` has all cases.
 """
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Turning off single integration services, and which features that disables."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """VM states and cluster failures: what each state allows, and that every request has a description."""
 
-from __future__ import annotations
-
 from typing import get_args
 
 import msgspec

@@ -1,7 +1,5 @@
 """Which memory and processor settings can be changed when, and the messages if they can't."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A new VM's guest takes space, and Linux gets its drivers, its Secure Boot template and its block size."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The VLAN of a new VM or adapter, and the warning that a new role could go to no other node."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -4,8 +4,6 @@ Facts: "Upgrade virtual machine version in Hyper-V", "Choose between standard or
 in Hyper-V on Windows Server 2016" in Microsoft's documentation.
 """
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """The Health report, from the menu to the browser."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A rehearsal in the window is saved as a script in the selected folder."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The Balancing tab tells how an overload leads to a move, or why it doesn't."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Balance in the window: plan, run, step, cancel, fail, close and undo."""
 
-from __future__ import annotations
-
 import csv
 
 import pytest

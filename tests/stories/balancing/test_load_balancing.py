@@ -1,7 +1,5 @@
 """Load balancing in the window: turn it on, overload a node, and implement or dismiss the recommendation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Power optimization in the window, and host ratings with their reasons: by mouse, keyboard and drag and drop."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

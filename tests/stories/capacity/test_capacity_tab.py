@@ -1,7 +1,5 @@
 """A user asks how many more VMs fit and for how long, compares options, and tries one in the lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from pathlib import Path

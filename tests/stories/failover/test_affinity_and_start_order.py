@@ -1,7 +1,5 @@
 """Viewing, changing and ignoring affinity rules and the start order in the window."""
 
-from __future__ import annotations
-
 import pytest
 from pytestqt.qtbot import QtBot
 

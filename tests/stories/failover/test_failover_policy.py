@@ -1,7 +1,5 @@
 """Setting the failover properties of one or several clustered VMs, and their effect when a node fails."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Compute resiliency, sites and racks in the window: settings change, and a node is cut off and comes back."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

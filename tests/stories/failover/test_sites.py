@@ -1,7 +1,5 @@
 """A site and its storage fail in the window, and are restored in one step."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

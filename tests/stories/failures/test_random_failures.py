@@ -1,7 +1,5 @@
 """Random failures in the window: selecting them, watching them occur, and stopping them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

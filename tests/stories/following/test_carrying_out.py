@@ -3,8 +3,6 @@
 Those of `admin` run in PowerShell on mocks. On a computer without it, they go straight to the simulation.
 """
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import re

@@ -1,7 +1,5 @@
 """Daily report... on a followed cluster: today's report, the addresses, a test, and the task."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

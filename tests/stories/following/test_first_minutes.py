@@ -1,7 +1,5 @@
 """The window on a real cluster before its settings are read, what it finds then, and a VM's console."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Settings on a followed cluster show what was read, and change nothing there."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

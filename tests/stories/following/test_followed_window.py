@@ -1,7 +1,5 @@
 """The window on a followed cluster: what it shows, what it offers, and how it leads to a lab."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path

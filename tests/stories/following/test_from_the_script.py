@@ -1,7 +1,5 @@
 """The way of a reading: a simulation, mocks for WMI, the real script in PowerShell 7, the window, a replay."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The four dialogs and drains on a followed cluster: measurements, the forecasts beside them, and the ways to act."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The Dynamic Memory dialog keeps its answer while the demands on a followed cluster change."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

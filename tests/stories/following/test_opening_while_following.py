@@ -1,7 +1,5 @@
 """No way of opening something ends the following of a cluster, or its recording, unasked."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A patch night in the window: from Plan maintenance, through Drain and Resume, to its report."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

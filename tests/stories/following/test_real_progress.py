@@ -1,7 +1,5 @@
 """Halfway through a real step, its dialog tells how far it is or in which phase, and who waits."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """A followed cluster has the menus of a lab. What hvgui doesn't carry out there is forecast, copied or rehearsed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

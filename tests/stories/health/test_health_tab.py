@@ -1,7 +1,5 @@
 """A user reads an imperfect cluster, and works through its Health tab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 

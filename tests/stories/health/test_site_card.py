@@ -1,7 +1,5 @@
 """A user follows Health's card on sites to enter what Windows doesn't know."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QCheckBox, QLabel
 

@@ -1,7 +1,5 @@
 """Validation in the window: running all or some tests, canceling, and opening, saving and finding the report."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What if, below the first card of Health: choosing what fails, following the lab, canceling and saving."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future

@@ -1,7 +1,5 @@
 """The rows and graphs of finished tasks survive undo, redo, viewing the past, and closing the lab."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path

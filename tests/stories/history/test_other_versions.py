@@ -1,7 +1,5 @@
 """Opening a lab that another version of hvgui simulated: its notice, undo, and moments that are calculated anew."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Cluster Events opens on what happened since the user last looked."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """The morning after a bad night: an administrator reads the cluster, and looks through Windows' events."""
 
-from __future__ import annotations
-
 import csv
 import json
 from collections.abc import Callable

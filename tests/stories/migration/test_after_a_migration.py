@@ -1,7 +1,5 @@
 """What the rest of the window shows of a migration."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

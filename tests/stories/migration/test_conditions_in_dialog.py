@@ -1,7 +1,5 @@
 """The Migrate dialog tells each condition that doesn't hold, and lists it under What was checked."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.tasks import TaskKind

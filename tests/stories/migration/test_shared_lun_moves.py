@@ -1,7 +1,5 @@
 """VMs that share a LUN move together, and the dialog warns about it. Shared volumes are enabled after their notice."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Reconfiguring networks and storage in the window: roles, addresses, latencies, and the nodes that see a LUN."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

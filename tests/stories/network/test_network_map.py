@@ -1,7 +1,5 @@
 """The network map shows a migration on its link, and lets the user fail and restore links."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """The Switch tab shows that one ARP packet tells the switch where a VM is now."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Virtual switches in the window: creating one, its VMs and nodes, renaming it, and removing it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

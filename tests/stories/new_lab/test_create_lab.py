@@ -1,7 +1,5 @@
 """Create lab is one page: its preview follows each change, and a mistake is named at its field."""
 
-from __future__ import annotations
-
 import multiprocessing
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Networks, Capacity and Validate state no guess about a half-read cluster as a fact."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

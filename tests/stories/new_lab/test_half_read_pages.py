@@ -1,7 +1,5 @@
 """The pages of a half-read cluster claim only what is known, and a reading that fills its gaps says so."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """A user reads a real cluster, and reads it again a week later, with a mock for PowerShell."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """An RVTools export and a custom VM list are opened, reviewed, sized and turned into a lab."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

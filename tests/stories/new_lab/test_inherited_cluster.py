@@ -1,7 +1,5 @@
 """A user without a cluster opens the inherited one from the start page, and saves its files to import them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A user reads a cluster with the real collector, migrates one of its VMs, and plans its maintenance."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from pathlib import Path

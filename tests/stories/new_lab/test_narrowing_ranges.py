@@ -1,7 +1,5 @@
 """A user of a real cluster gets a range for a time, sees it as a band, and narrows it with one link."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

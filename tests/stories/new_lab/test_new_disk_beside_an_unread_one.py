@@ -1,7 +1,5 @@
 """A user adds a disk to a VM of a half-read cluster, and then copies that VM."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.vms.import_vm.contents import vm_summary
 from hvgui.gui.jobs.dialogs.dialog import JobDialog

@@ -1,7 +1,5 @@
 """From the start page through Create lab and New VM to all four jobs, a full volume and its cure, with defaults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """No job is green after a deciding query has failed, and each offers a way to get the fact."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QApplication

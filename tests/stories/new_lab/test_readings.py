@@ -1,7 +1,5 @@
 """A user reads an imperfect cluster again a month later, keeps the lab, and looks through its readings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

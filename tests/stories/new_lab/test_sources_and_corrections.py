@@ -1,7 +1,5 @@
 """A user sees where the figures of an imported cluster come from, and corrects them there."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The main dialogs say what they only assume, in a lab whose inventory doesn't say whether one VM runs."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.tasks import TaskKind

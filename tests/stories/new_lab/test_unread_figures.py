@@ -1,7 +1,5 @@
 """A figure that wasn't read doesn't look certain in the window."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

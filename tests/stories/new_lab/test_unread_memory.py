@@ -1,7 +1,5 @@
 """What the dialogs say and offer in a lab whose inventory lacks the memory of a VM or of a node."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 

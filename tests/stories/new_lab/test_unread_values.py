@@ -1,7 +1,5 @@
 """The pages and Settings of an imported cluster say which of their values weren't read."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

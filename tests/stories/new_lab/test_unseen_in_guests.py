@@ -1,7 +1,5 @@
 """In the lab of a real host, the window says what it can't see or do in a guest."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.gui.commands.command import Command

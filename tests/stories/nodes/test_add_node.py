@@ -1,7 +1,5 @@
 """A server is added in the window, becomes a node and receives a VM. Then all of it is undone."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

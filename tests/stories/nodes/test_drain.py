@@ -1,7 +1,5 @@
 """Drain as a job: the forecast of each VM, the run in its dialog, stopping, shutting down, and failing back."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt

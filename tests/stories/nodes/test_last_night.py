@@ -1,7 +1,5 @@
 """From a plan to the last patch night: its times are in the form, its chart is a click away, and the report has it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

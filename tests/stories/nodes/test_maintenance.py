@@ -1,7 +1,5 @@
 """Rolling maintenance in the window: progress and result node by node, canceling, and the forecast of a crash."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

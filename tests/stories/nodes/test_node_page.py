@@ -1,7 +1,5 @@
 """A node's page shows the machine, and the picture of its processors follows the fields of dialogs."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """The Plan maintenance window: choices, a forecast that is never stale, alternatives, files, and the rehearsal."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from pathlib import Path

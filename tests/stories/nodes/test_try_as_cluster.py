@@ -1,7 +1,5 @@
 """Try it as a cluster, from a standalone host in a lab and from a followed one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

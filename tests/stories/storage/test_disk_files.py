@@ -1,7 +1,5 @@
 """Disk files in the window: creating, inspecting, editing with progress, and canceling."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The dialogs that make files take a folder if those go to a node's own drive, and show the default."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.ids import NodeId

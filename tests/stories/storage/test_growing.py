@@ -1,7 +1,5 @@
 """Disks, volumes, pools and the memory of nodes grow, from the right-click to the result."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What the jobs on storage show: a disk that arrives, the VMs that wait, and the traffic."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The storage dialogs show the space of a node's drive, and the node's properties let it be entered."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind

@@ -1,7 +1,5 @@
 """Move storage moves what is selected in its list."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import Controller

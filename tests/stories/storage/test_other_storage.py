@@ -1,7 +1,5 @@
 """A user tries a job on storage at another speed. The lab only changes when they say so."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 

@@ -1,7 +1,5 @@
 """Storage Spaces Direct in the window: drives fail and are replaced, volumes are created, and nodes are maintained."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

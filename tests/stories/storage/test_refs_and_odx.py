@@ -1,7 +1,5 @@
 """A user chooses a volume's file system and a SAN's ODX in their settings."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.gui.model.objects import Kind, Ref

@@ -4,8 +4,6 @@ Disks are hot-added and reattached, volumes are created, paths fail, a volume en
 migrations are compared.
 """
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QTreeWidget

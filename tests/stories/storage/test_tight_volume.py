@@ -1,7 +1,5 @@
 """The answers on a volume that is running full agree with their figures, and lead to the cure."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

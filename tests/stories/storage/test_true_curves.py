@@ -3,8 +3,6 @@
 The expectations come from the numbers of each lab, and never from the engine's routes.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """A volume's right click has the daily commands of Failover Cluster Manager."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The page of a volume on a SAN, on a pool, and on an imported and a followed cluster. A full volume is cured."""
 
-from __future__ import annotations
-
 import math
 import re
 

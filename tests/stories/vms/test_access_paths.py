@@ -1,7 +1,5 @@
 """SLAT and enlightenment as two ways through the machine."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QTimer

@@ -1,7 +1,5 @@
 """The Dynamic Memory dialog draws the balloon's wait and skips it, and its figures reach beyond its graph."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

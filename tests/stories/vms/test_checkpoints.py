@@ -1,7 +1,5 @@
 """Snapshots in the window: taking, applying, renaming and deleting them, the tree with Now, and pending merges."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

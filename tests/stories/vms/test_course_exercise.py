@@ -1,7 +1,5 @@
 """A student does the Hyper-V exercise of Microsoft's course AZ-802 in Medium business, as the guide describes it."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QTabBar

@@ -1,7 +1,5 @@
 """VMs that are deleted while they are shown and come back with undo; duplicate guests and templates in the tree."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The Dynamic Memory dialog in detail. Its main story is in `test_four_dialogs.py`."""
 
-from __future__ import annotations
-
 from itertools import takewhile
 
 import pytest

@@ -1,7 +1,5 @@
 """Exports in the window: several VMs at once, free space, configuration only, a snapshot, and canceling."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Import with new ID in detail: copied, restored, canceled, refused. Its main story is in `test_four_dialogs.py`."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Import shows one VM becoming two: each ID changes when it really does, and both cards have their true states."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QPoint

@@ -1,7 +1,5 @@
 """In a lab, a stop only asks first if it takes the last partner, and each dialog then says so in its headline."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.vm_settings import Guest

@@ -1,7 +1,5 @@
 """Each curve of Dynamic Memory is what its name says: it's held against an engine that runs on its own."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

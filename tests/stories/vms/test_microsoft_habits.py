@@ -1,7 +1,5 @@
 """What administrators do by habit with a VM: Move, Configure role, and memory in MB."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt

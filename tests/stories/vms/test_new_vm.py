@@ -1,7 +1,5 @@
 """Creating a virtual machine in the window, with a reason for every invalid choice."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Features of later releases in the window: storage migration, migration settings, affinity rules and devices."""
 
-from __future__ import annotations
-
 import pytest
 from pytestqt.qtbot import QtBot
 

@@ -1,7 +1,5 @@
 """A VM is renamed in the window, and undo restores its old name."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from pytestqt.qtbot import QtBot

@@ -1,7 +1,5 @@
 """A shutdown is only forced by a choice that says what it can cost, and the settings show automatic checkpoints."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel, QPushButton

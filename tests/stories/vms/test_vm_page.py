@@ -1,7 +1,5 @@
 """The Summary of a VM tells what has happened to it."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Changing VM settings: on several pages, while the cluster is running, and for several VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

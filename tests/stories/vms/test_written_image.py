@@ -1,7 +1,5 @@
 """Undo takes back the start that has written to a base image."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.gui.model.objects import vm_ref

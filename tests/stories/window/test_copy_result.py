@@ -1,7 +1,5 @@
 """Copy result in the four dialogs: a picture and a text, which say where the result comes from."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

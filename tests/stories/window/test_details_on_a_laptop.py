@@ -1,7 +1,5 @@
 """On a laptop at 150 %, Details leaves the axis of a dialog's graph in view."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.gui.graphs.axes import Ruler

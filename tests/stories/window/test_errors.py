@@ -1,7 +1,5 @@
 """An error in hvgui is told once and stops only the page or dialog that raised it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 

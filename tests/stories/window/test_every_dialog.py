@@ -1,7 +1,5 @@
 """Every dialog that a command opens is of one of three kinds, fits a laptop's screen, is filled, and needs no mouse."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Finds the graphs of all pages, and holds each to what every graph can do. `test_every_dialog` does so in dialogs."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import nanoseconds

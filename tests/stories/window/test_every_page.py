@@ -1,7 +1,5 @@
 """Every tab of every kind of object fits a laptop in light and dark, has a large picture, and works by keyboard."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.ids import NodeId

@@ -1,7 +1,5 @@
 """A button that goes never leaves the focus to another one, which Space would then press."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The four dialogs fit a laptop's screen, in the default fonts of common desktops."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtWidgets import QDialog
 

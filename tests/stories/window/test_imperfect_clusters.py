@@ -3,8 +3,6 @@
 `tests/bench/searches/imperfect_clusters.py` tries 200.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

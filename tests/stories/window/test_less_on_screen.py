@@ -1,7 +1,5 @@
 """The window leaves out what says nothing, and keeps its figures still."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Every list fits a laptop, only has a status line if there is news, and works by keyboard."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QMenu

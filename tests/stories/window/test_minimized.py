@@ -1,7 +1,5 @@
 """A minimized window takes fewer frames, and misses nothing."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QTimer

@@ -1,7 +1,5 @@
 """Every view, menu, question and tooltip shows names as they are written, even if they look like markup."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The window on one host without a cluster: in a lab and followed, nothing speaks of what only a cluster has."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 

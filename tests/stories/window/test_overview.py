@@ -1,8 +1,6 @@
 """The overview of a running lab: its tiles and outlines agree with the engine through a drag, a drain, a failure and
 the past."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Every command that asks for its object in the palette lists the objects, and runs on one of them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

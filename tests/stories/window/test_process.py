@@ -1,7 +1,5 @@
 """The program as a process: it starts, and exits when the system terminates it."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

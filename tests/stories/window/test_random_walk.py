@@ -3,8 +3,6 @@
 `tests/bench/searches/random_walk.py` walks much further.
 """
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """An untouched Migrate dialog rates the nodes rarely, and still notices what matters."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import NANOSECONDS

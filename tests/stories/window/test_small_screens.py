@@ -1,7 +1,5 @@
 """No window is larger than its screen. `test_imperfect_clusters.py` checks that for all dialogs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

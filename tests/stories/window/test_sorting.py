@@ -1,7 +1,5 @@
 """Every table of every page can be sorted by each of its columns."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtWidgets import QTabWidget
 

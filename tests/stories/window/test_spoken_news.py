@@ -1,7 +1,5 @@
 """A screen reader hears notices, and the end of work in the background."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QCoreApplication, QEvent, QPoint
 from PySide6.QtGui import QAccessible

@@ -1,7 +1,5 @@
 """Help > Test this computer, and what its results do to the steps of a followed host."""
 
-from __future__ import annotations
-
 import json
 import threading
 

@@ -1,7 +1,5 @@
 """This computer in one click, and Restart as administrator. A mock stands in for Windows' elevation."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from types import SimpleNamespace

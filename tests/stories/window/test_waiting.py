@@ -1,7 +1,5 @@
 """A story's wait that can't succeed ends early, and says what it saw."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtWidgets import QLabel, QVBoxLayout, QWidget
 from pytestqt.exceptions import TimeoutError as WaitedInVainError

@@ -1,7 +1,5 @@
 """The window from the user's point of view, on the article's lab with the engine running."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -5,8 +5,6 @@ warnings of requests (`requests/findings/request_warnings.py`), the lists Checke
 guide.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import ReportedFault
 from hvgui.cluster.results.severity import HealthSeverity

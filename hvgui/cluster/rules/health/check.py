@@ -1,7 +1,5 @@
 """What an entry of the catalogue consists of, and the rules that several kinds of fault share."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Sequence
 from functools import partial

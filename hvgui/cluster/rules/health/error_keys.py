@@ -7,8 +7,6 @@ the error, or is only the kind of a finding that can't be dismissed.
 Replications that share a finding have all their VMs in its key, and each stays accepted when the group changes.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta

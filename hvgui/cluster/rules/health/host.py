@@ -1,7 +1,5 @@
 """Health's checks that stand for the verdicts on a standalone host."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.rules.health.check import HealthCheck

@@ -1,7 +1,5 @@
 """Words the likely cause and the first cure of operations that Windows has logged as failed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Health's checks of the nodes, of the cluster's own resources, and of Windows' logs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Health's checks of Hyper-V Replica."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.gaps import BadState, Topic
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import RequestAction

@@ -1,7 +1,5 @@
 """The cure for each way into a cluster that is closed. The collector runs without hvgui, so it has its own words."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.records.gaps import AccessBarrier

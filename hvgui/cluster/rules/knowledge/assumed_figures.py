@@ -5,8 +5,6 @@ object: the memory in use on a node rests on `Input.VM_MEMORY` of each VM that r
 each part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import chain
 

@@ -4,8 +4,6 @@ For example, the lab may assume that a node has more memory than the default, so
 no better known than the old one, so it still counts as assumed, and its gap stays open.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import msgspec

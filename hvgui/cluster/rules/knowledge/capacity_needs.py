@@ -4,8 +4,6 @@ A figure is only unknown if it's calculated from the fact. Any other gap that le
 such as the state of a link, is a caveat beside the figure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 

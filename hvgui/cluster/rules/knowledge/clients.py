@@ -4,8 +4,6 @@ Nothing reads the clients of a real VM. An import gives it a few connections, so
 that number is made up. Results have no number for it, and texts speak of "its clients".
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 Requests use them, and so does the lab of a new reading, which takes over the user's corrections.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import median
 

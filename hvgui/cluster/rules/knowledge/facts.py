@@ -12,8 +12,6 @@ For the wording of an answer, `gap_of` gives the gap behind it, and `explained_s
 `vms_by_source` asks for thousands of VMs at once. Everything in a made-up lab counts as entered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

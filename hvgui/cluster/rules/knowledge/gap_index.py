@@ -1,7 +1,5 @@
 """Finds the gap on one topic for one object, in a time that doesn't grow with the cluster. `facts.py` asks it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple, TypeGuard
 

@@ -1,7 +1,5 @@
 """For each kind of fact that an import can lack: which questions depend on it, its name, and how to enter it."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

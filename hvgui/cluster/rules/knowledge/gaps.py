@@ -8,8 +8,6 @@ others follow from reported faults.
 Begin with `open_gaps` and `doubts`. `gap_clause`, `gap_phrase` and `gap_remedy` put a gap into words.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 
 from msgspec.structs import replace

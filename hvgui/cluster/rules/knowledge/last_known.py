@@ -1,7 +1,5 @@
 """Stale facts: those that the newest reading couldn't read, so that the lab shows the value of an earlier reading."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The migration of doubts that hvgui up to 0.5 wrote into the notes of VMs, in labs and in the inventories of labs."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine

@@ -1,7 +1,5 @@
 """The sources of the facts that records carry themselves, so that copies have them too. `facts.py` asks for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The table of data sources: for each input, how many objects have it read, measured, assumed and so on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ import stores each input's origin with a number that stands for its value (`_FIG
 another number, the input was changed in the lab, and counts as entered. Begin with `origin_of`.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, cast

@@ -5,8 +5,6 @@ replaces them, and looks for what changes without the mark of `values/assumed_ma
 used, and never copy one into a constant.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.storage_pool import USUAL_DRIVE_BYTES, USUAL_DRIVES
 from hvgui.cluster.values.units import GIB, TIB

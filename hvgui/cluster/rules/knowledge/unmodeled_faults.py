@@ -3,8 +3,6 @@
 Which faults do that, and on which questions, is declared in Health's catalogue.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster, remembered

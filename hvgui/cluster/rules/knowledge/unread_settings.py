@@ -1,7 +1,5 @@
 """The sources of optional settings. One that wasn't read gets its default. `facts.py` asks for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from itertools import starmap
 

@@ -1,7 +1,5 @@
 """The storage and the witness of a real cluster in several sites, whose own sites Windows doesn't know."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """What is known about disk files whose size wasn't read. The lab takes them for empty, so its figures are a minimum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

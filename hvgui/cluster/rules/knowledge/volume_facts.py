@@ -1,7 +1,5 @@
 """The gaps in the space of volumes, and how an entered figure closes them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Whether migration times that were calibrated on a real cluster still hold after a change of release or transport."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.sources import Input, Source

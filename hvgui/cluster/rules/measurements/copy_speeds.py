@@ -3,8 +3,6 @@
 They limit each job on it. A SAN's bandwidth isn't lowered, because one slow copy says little about what guests get.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from math import inf
 from statistics import median

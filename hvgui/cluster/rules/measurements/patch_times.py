@@ -1,7 +1,5 @@
 """How long a node takes to install its updates and to restart: as on the last patch night, or else an estimate."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import median
 from typing import NamedTuple

@@ -7,8 +7,6 @@ either can be at fault: their route is bad, and both are only suspected.
 Begin with `find_bad_record`. All records are judged at once and cached, so that checking a move only looks them up.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import date, datetime

@@ -4,8 +4,6 @@ In a made-up lab, its own hardware is the truth, so there is no range. Codes suc
 `resources/measurements/published_hyper_v.csv`.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Sequence
 from math import inf

@@ -8,8 +8,6 @@ Begin with `trend_of`. Below it, `days` and `used` are parallel arrays, in which
 A "step" is a jump upward, a "pace" is growth per day, and `off` is the distance of values from a line or a usual pace.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from itertools import groupby

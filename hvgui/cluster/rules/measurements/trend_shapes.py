@@ -3,8 +3,6 @@
 Days count back from the last value, which is day 0. All limits are our own, and were chosen on generated histories.
 """
 
-from __future__ import annotations
-
 import math
 from operator import itemgetter
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The past use of memory, processors and storage, from the performance history or else from the lab's readings."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping
 from datetime import date, timedelta

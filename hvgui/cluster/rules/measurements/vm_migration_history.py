@@ -4,8 +4,6 @@ The calibration ignores the few migrations that went badly, so that they don't b
 VM that had them, they are the best evidence. They only ever widen a range: a good record proves nothing about today.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Traffic or a speed that is only a guess is left out. The sum can then show an overload, but it can't rule one out.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """The subnet of a cluster network, and the addresses that lie outside it."""
 
-from __future__ import annotations
-
 import ipaddress
 
 from hvgui.cluster.records.network import Network

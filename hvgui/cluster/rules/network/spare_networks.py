@@ -1,7 +1,5 @@
 """Where one broken link or device would interrupt traffic. Health reports it, and a change of a role warns of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

@@ -4,8 +4,6 @@ A switch has one record with one network. But a host that shares the switch has 
 whose link tells where the switch is on that node.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine

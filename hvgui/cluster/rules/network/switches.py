@@ -1,7 +1,5 @@
 """The networking of VMs, in four sections: virtual switches, lost networks, the physical switch, and MAC addresses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress

@@ -3,8 +3,6 @@
 Microsoft supports that if every pair is cabled ("Storage Spaces Direct hardware requirements").
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import combinations
 

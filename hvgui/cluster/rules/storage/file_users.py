@@ -3,8 +3,6 @@
 Windows only locks the files of VMs that run, so nothing else keeps such a file from being deleted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Tells whether the paths in an error of Windows can be those of a VM's own files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

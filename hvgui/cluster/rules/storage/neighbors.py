@@ -1,7 +1,5 @@
 """The other VMs on the storage that a job uses, and whether the lab can tell how they fare."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Finds the drive of a node that holds a path, and says how much of it has to stay free."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

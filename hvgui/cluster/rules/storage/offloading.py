@@ -3,8 +3,6 @@
 Codes such as P5 are rows of `resources/measurements/published_hyper_v.csv`. Each speed rests on one or two rows.
 """
 
-from __future__ import annotations
-
 from math import inf
 from typing import NamedTuple
 

@@ -22,8 +22,6 @@ volumes and those in two racks survive more than this rule allows, but not how. 
 better half.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import Counter
 from collections.abc import Iterable, Iterator

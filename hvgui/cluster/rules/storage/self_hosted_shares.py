@@ -1,7 +1,5 @@
 """File shares whose server is one of the cluster's own nodes or VMs, and which therefore fail with a node."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from hvgui.cluster.cluster import Cluster, remembered

@@ -26,8 +26,6 @@ operations completes that many per latency period (Little's law). Up to `USUAL_L
 durations and the SAN's bandwidth already include the latency.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterable, Iterator
 from itertools import islice

@@ -5,8 +5,6 @@ storage pool capacity threshold warning"). It returns the space of deleted files
 once. `Cluster.put` keeps the footprints up to date.
 """
 
-from __future__ import annotations
-
 import math
 
 from hvgui.cluster.cluster import Cluster

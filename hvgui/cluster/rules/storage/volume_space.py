@@ -4,8 +4,6 @@ A place is a volume, a share, a dedicated LUN or a drive of a node. `room_limit`
 VM, `known_room` what may be shown as free, and `place_size` what may be shown as a share of the whole.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 

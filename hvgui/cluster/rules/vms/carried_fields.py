@@ -1,7 +1,5 @@
 """What a checkpoint, an export and a copy take from a VM. All of it follows the kinds in `records/vm_fields.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """How long ago a checkpoint was taken, in the lab or on the real cluster."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime, timedelta
 

@@ -1,7 +1,5 @@
 """Which files of a VM and of its checkpoints are the same disk."""
 
-from __future__ import annotations
-
 import re
 
 from hvgui.cluster.records.snapshots import Snapshot, files

@@ -1,7 +1,5 @@
 """Which VMs may be domain controllers. An inventory seldom says so, but their names often do."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

@@ -8,8 +8,6 @@ A disk that hasn't been changed in hvgui has no recorded contents. This module t
 first disk is the boot disk, and every other disk has one NTFS volume with the next letter. D: is the DVD drive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 

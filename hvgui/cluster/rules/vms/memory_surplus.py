@@ -3,8 +3,6 @@
 In a lab, a job that needs this memory ends the wait. On a real cluster, only the memory that was read as free counts.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

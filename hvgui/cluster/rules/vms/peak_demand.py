@@ -3,8 +3,6 @@
 Memory settings last, so they are judged by the whole load: its pattern in a lab, or what was read on a real cluster.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 

@@ -1,7 +1,5 @@
 """A memory demand that is only played for a while. The VM keeps its usual demand, so that it can be brought back."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import LoadCurve, UsualDemand

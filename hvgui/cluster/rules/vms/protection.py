@@ -1,7 +1,5 @@
 """Rules and wording for a VM's replication, backups and disk chains, shared by Health and the VM's page."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.protection import DiskChain, Replication, ReplicationHealth, ReplicationState
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.storage import VirtualDisk

@@ -1,7 +1,5 @@
 """How the time of a guest's restart is written. It's the release's constant, because nobody has timed the guest."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_seconds

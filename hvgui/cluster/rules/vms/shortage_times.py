@@ -1,7 +1,5 @@
 """Says when, and for how long, a load curve is above a limit. The limit is a share, like the curve's values."""
 
-from __future__ import annotations
-
 from itertools import groupby
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Whether a lab stands for a real cluster, where a real VM has its DVD drives, and how much memory it can get."""
 
-from __future__ import annotations
-
 from itertools import islice
 
 from hvgui.cluster.cluster import Cluster

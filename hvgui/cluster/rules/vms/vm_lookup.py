@@ -1,7 +1,5 @@
 """Finds a VM by its unique ID or its name. Hyper-V lets several VMs have one name."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Sequence
 

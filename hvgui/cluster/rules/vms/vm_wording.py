@@ -1,7 +1,5 @@
 """Wording for a VM's state and disks that doesn't claim more than the cluster knows, or than was read."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact

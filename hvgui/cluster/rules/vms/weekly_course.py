@@ -4,8 +4,6 @@ Curves are added moment by moment, so guests that take turns don't count against
 count with their mean. A peak adds the largest of them, which is sure to come at any hour sooner or later.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 import numpy as np

@@ -8,8 +8,6 @@ The curves below count from nine in the morning, so a load that is highest at tw
 seconds. Most samples use them as they are, and so begin busy. All other VMs get them `by_the_clock`.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve, MemoryRegion, WritePattern

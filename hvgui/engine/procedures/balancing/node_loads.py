@@ -3,8 +3,6 @@
 The arrays have a row for each `WatchedResource`, and a column for each node ID or VM ID.
 """
 
-from __future__ import annotations
-
 from math import prod
 from typing import TYPE_CHECKING
 

@@ -18,8 +18,6 @@ Each reason to turn nodes on has a function that returns a `Need`. The load at t
 extrapolated from the slope over the window, if that slope clearly exceeds the noise.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Loads are sampled every `SAMPLE_SECONDS`, and are in logical processors. Each sa
 then, with the load that they had then. The time before a lab's first second is like that second.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """Adds, changes and removes affinity rules, and moves the VMs together that a rule keeps together."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Changes a VM's owners, its failover and failback policy, and group sets."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

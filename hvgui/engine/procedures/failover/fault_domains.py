@@ -1,7 +1,5 @@
 """Assigns nodes and SANs to sites and racks, sets the preferred site, and fails and restores whole fault domains."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

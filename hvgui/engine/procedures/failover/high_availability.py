@@ -1,7 +1,5 @@
 """Gives a VM a role in the cluster, and refreshes it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

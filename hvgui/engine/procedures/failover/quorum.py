@@ -1,7 +1,5 @@
 """Changes quorum, votes and heartbeats, forces a start without quorum, and fails and restores the witness."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Plans the end of a failure, which then ends like a random one."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.units import nanoseconds

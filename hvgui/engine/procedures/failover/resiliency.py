@@ -1,7 +1,5 @@
 """Changes the settings of compute resiliency, also for nodes that are already isolated, and clears a quarantine."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

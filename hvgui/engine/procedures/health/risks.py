@@ -1,7 +1,5 @@
 """Keeps the findings of the health check that were accepted."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.rules.health.error_keys import find_earlier_risks

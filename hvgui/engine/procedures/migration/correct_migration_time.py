@@ -4,8 +4,6 @@ One time can't tell the setup from the copying, so both are stretched alike. Ten
 better by `lab/importing/calibration.py`.
 """
 
-from __future__ import annotations
-
 from math import inf, sqrt
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ The share of the links comes from `physics.bandwidth`. This module gives each fl
 a single stream, compression, the SMB limit of both nodes and the platform allow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf
 from typing import TYPE_CHECKING

@@ -48,8 +48,6 @@ done, all continue at the same instant, so that the LUN moves only once. If one 
 and the waiting VMs stay where they are, saved or off.
 """
 
-from __future__ import annotations
-
 import enum
 from typing import TYPE_CHECKING
 

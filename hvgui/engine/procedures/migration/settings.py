@@ -1,7 +1,5 @@
 """Changes the settings for migrations. They apply from the next one on, and the limit for SMB at once."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

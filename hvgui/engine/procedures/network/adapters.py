@@ -1,7 +1,5 @@
 """Carries out requests on the network adapters of VMs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Configures cluster networks and links, and simulates failed links, partitions and lost heartbeats."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

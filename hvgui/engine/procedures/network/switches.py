@@ -1,7 +1,5 @@
 """Adds, changes and removes virtual switches, and reconnects the adapters of VMs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

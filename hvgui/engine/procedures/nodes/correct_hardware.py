@@ -1,7 +1,5 @@
 """Corrects the memory and the processors of a node while its VMs keep running."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

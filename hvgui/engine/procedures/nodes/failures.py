@@ -11,8 +11,6 @@ it crashes                             the others learn of it at once. From 2016
 =====================================  ============================================================================
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

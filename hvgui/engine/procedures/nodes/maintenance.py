@@ -25,8 +25,6 @@ asks the function in `_CONTINUE_STEP` whether the present step is over. `mainten
 steps, and `unmovable_vms.py` stops and starts the VMs that can't leave their node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

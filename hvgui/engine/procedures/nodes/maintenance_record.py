@@ -3,8 +3,6 @@
 `maintenance.py` decides what happens. Forecasts, progress and results all read this record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

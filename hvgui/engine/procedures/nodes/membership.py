@@ -1,7 +1,5 @@
 """Stops and starts the Cluster service of nodes, evicts nodes, and adds them to the cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Pauses and resumes nodes, and begins a drain. `engine.automation.drain` then moves the VMs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Requests that wait in the agenda for their time, such as the failures and repairs of an incident that is replayed."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.engine.procedures import assumptions, dispatch

@@ -1,7 +1,5 @@
 """Random failures (chaos): each one, and its end, is an ordinary request that is skipped if it isn't possible."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ is bit-identical to one restored from its checkpoint. Work in progress keeps its
 idle server changes none of that.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

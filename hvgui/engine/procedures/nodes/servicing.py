@@ -1,7 +1,5 @@
 """Installs updates or memory in a node."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.names import list_names

@@ -16,8 +16,6 @@ When rolling maintenance restarts a node, its plan remembers which of the VMs th
 after it has ended. A VM that can't start yet starts as soon as it can.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

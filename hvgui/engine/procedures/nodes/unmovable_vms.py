@@ -3,8 +3,6 @@
 In between, they are listed in `MaintenancePlan.resting`, each with its node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

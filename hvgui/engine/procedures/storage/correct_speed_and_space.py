@@ -1,7 +1,5 @@
 """Corrects what the lab knows about storage systems and volumes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The new part of a fixed disk is written first, as fast as the storage allows. If
 keeps its size. Other disks are larger at once, because their files only grow as the guest writes.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Extends a volume or a LUN at once."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

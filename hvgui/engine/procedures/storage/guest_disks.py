@@ -1,7 +1,5 @@
 """Carries out requests on disks inside a guest."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

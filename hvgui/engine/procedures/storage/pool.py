@@ -1,7 +1,5 @@
 """Carries out requests on a Storage Spaces Direct pool. `engine.storage.pool` works out what follows from them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

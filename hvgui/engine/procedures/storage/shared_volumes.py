@@ -1,7 +1,5 @@
 """Carries out requests on Cluster Shared Volumes and LUNs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Corrects the size and the memory writes of a VM, which keeps running."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.gaps import Topic

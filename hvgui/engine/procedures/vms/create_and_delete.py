@@ -5,8 +5,6 @@ canceled, or the node or the storage is lost meanwhile, the VM is deleted with i
 afterward, or is started if the request says so.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.events import EventDetails

@@ -1,7 +1,5 @@
 """Gives nodes graphics processors (GPUs), assigns them to VMs, and releases them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

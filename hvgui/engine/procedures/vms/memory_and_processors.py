@@ -1,7 +1,5 @@
 """Changes a VM's memory and virtual processors, and the load and clients of its guest."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Restarts a VM with another size, in its turn among all restarts (`restart.py`)."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import TaskKind, VmSize

@@ -5,8 +5,6 @@ of its partners meanwhile, no further one is stopped. Only a restart that still 
 shutdown, canceling leaves out the new memory.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

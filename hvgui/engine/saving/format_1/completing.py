@@ -1,7 +1,5 @@
 """Adds to a world that was saved in format 1 what only today's rules can work out."""
 
-from __future__ import annotations
-
 from math import inf
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Gives the records of a saved state of format 1 today's form. They are plain data, with the names of that time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Records a gap for each fact that the import of a saved state of format 1 didn't store, or noted in another form."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from typing import Any

@@ -3,8 +3,6 @@
 Those sentences can't change anymore, so the words below must not follow changes to the import's wording.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

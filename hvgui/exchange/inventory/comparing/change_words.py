@@ -1,7 +1,5 @@
 """Describes in words how one fact of an object differs between two readings. The facts are those of `facts.py`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple

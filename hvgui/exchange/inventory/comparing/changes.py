@@ -3,8 +3,6 @@
 VMs are matched by ID, drives by serial number, and everything else by name.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Finds what a newer import knows and a lab doesn't. That's no change of the cluster, but a reason for a new lab."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

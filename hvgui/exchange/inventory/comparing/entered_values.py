@@ -1,7 +1,5 @@
 """Copies the values that the user has entered in a lab to a newer reading, in place of that reading's guesses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any

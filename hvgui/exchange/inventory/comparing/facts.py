@@ -7,8 +7,6 @@ and values, so neither may change.
 `gaps_of` finds the facts that an inventory lacks, and `facts_of` returns all others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 

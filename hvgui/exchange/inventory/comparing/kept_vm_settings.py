@@ -1,7 +1,5 @@
 """Copies the settings of a lab's VMs to a newer reading that lacks them, as `records/vm_fields.py` declares it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from itertools import starmap

@@ -3,8 +3,6 @@
 A reading only has the facts of `facts.py`. A lab has much more, such as the load of a guest or the path to a SAN.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import cache

@@ -4,8 +4,6 @@ The import gives a missing property its default, so a setting only counts where 
 separates the name of a table from that of a property in it.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_readings import Fact
 from hvgui.cluster.records.vms import VirtualMachine

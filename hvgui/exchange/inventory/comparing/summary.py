@@ -1,7 +1,5 @@
 """Summarizes an imported cluster as a `Reading`: the totals, sizes and facts that a lab keeps to compare later."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, date, timedelta
 from math import isnan

@@ -4,8 +4,6 @@ Names are in lower case without blanks. Numbers of VM states: Microsoft.HyperV.P
 of the WMI provider of 2008 R2; the two do not contradict each other.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, StartupSetting
 from hvgui.cluster.records.network import NetworkRole, SwitchKind

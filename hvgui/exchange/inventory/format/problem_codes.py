@@ -1,7 +1,5 @@
 """What the codes of an inventory's problem say. Its message is translated, so only the numbers in it count."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.gaps import AccessBarrier
 from hvgui.cluster.values.error_rows import FailureCause, FileTrouble, PathKind
 from hvgui.cluster.values.windows_errors import codes_in_text, file_trouble, path_kind_in, query_cause

@@ -3,8 +3,6 @@
 Its rows are in `resources/collector/properties.toml`.
 """
 
-from __future__ import annotations
-
 import enum
 import re
 import tomllib

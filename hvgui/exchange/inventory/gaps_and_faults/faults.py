@@ -1,7 +1,5 @@
 """Finds the bad states in an inventory that the simulation can't represent, so that Health can report them."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

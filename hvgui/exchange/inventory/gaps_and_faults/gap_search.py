@@ -4,8 +4,6 @@ A gap is a fact that the lab doesn't know about its real cluster. Gaps are group
 properties says which topic each property belongs to. A missing property is no gap if another one gives the same fact.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Reads and writes the marks `IsLastKnown` and `LastRead`, which a merge puts on entries that it has kept."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace

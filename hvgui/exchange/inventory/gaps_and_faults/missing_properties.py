@@ -1,7 +1,5 @@
 """Finds the entries of an inventory that lack a property, as the table of properties defines that."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds the faults of nodes: pending restarts, services, clocks, firmware, adapters and the cluster's names."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from statistics import median

@@ -1,7 +1,5 @@
 """Finds the entries of an inventory that each node, VM and volume of its cluster was made from."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """Marks the gaps of an inventory as pending while the first full reading of a followed cluster is still running."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic

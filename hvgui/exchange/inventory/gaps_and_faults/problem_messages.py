@@ -1,7 +1,5 @@
 """Words the queries that the collector reports as failed. Those with a common cause get one message."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A cause that the lab simulates keeps the VM down until it's mended there. Any ot
 down until a user tries it again. The VMs of an absent node are left to its failover.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Finds the bad states of paths to the SAN and of shared volumes, and the faults of the Health Service."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

@@ -3,8 +3,6 @@
 Any other word would pass for a good state. Properties that are read with `PsObject.one_of` report theirs already.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 
 from hvgui.exchange.findings import Findings

@@ -1,7 +1,5 @@
 """Finds the bad states of VMs: their addresses, switches and files, operations in progress, and lack of memory."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import timedelta

@@ -4,8 +4,6 @@ An inventory that is exported from a lab, or anonymized, needs them: otherwise i
 had been read.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 A field is only kept if its event has a code at that position and the text looks like one. All others are replaced.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection
 from typing import NamedTuple

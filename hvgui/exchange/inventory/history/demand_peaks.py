@@ -1,7 +1,5 @@
 """The highest memory demand in a VM's history. The collector keeps it as `Peak`, because hourly means hide it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

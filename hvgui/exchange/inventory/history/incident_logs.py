@@ -1,7 +1,5 @@
 """Reads and writes the section `incidentLogs`. The script that follows a cluster answers in the same form."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta

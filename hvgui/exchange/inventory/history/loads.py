@@ -7,8 +7,6 @@ share of the VM's own virtual processors, as the lab does.
 A measured load is never scaled. What a host computes beyond its VMs is the node's own load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

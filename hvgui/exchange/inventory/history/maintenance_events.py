@@ -3,8 +3,6 @@
 Only event numbers and properties are used, because Windows translates the messages.
 """
 
-from __future__ import annotations
-
 import enum
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The measurements in an inventory: each node's sample of the hypervisor's counters, and the performance history."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta, timezone
 

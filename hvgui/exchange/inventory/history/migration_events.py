@@ -4,8 +4,6 @@ Event 20413 is logged on the source when a migration begins. One of 20415, 20417
 when it has ended. A migration that failed has no such end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 from typing import NamedTuple

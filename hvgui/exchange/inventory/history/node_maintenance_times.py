@@ -13,8 +13,6 @@ move back  the migrations that bring its own VMs back          the same
 Moments are seconds since 1970 in UTC.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The past live migrations of an inventory, on which a lab is calibrated."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 

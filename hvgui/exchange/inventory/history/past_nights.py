@@ -4,8 +4,6 @@ Turns without a long break form an *evening*. Evenings on nearby days that patch
 counts as one night. A night needs an update that required a restart, so crashes and other restarts don't count.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

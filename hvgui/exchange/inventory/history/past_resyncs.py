@@ -4,8 +4,6 @@
 whose highest is well below the real peak. So a rise and a fall are fitted whose averages are those of the history.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from itertools import product

@@ -1,7 +1,5 @@
 """Helpers that find entries in the plain JSON of an inventory, and the keys by which merging matches them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.exchange.findings import Findings

@@ -4,8 +4,6 @@ The inventory keeps its entry in `problems`, so verdicts that depend on the valu
 time at which the values were last read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cache
 

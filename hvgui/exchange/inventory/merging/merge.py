@@ -4,8 +4,6 @@ What was read replaces the old entry. What wasn't read is *kept*, with the time 
 and didn't answer, it's also marked as last known. An object is only removed if whoever would list it has answered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 import msgspec

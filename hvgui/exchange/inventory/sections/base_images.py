@@ -4,8 +4,6 @@ Each image becomes one detached disk, however many VMs use it. Its volume's used
 a VM has attached, as a template does, stays that VM's disk.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace

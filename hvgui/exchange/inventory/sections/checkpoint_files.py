@@ -4,8 +4,6 @@ Such files stay while several branches need them. Hyper-V doesn't list their che
 file that several have in common. A lab needs it to know what Apply discards, and which deletion starts a merge.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Reads and writes what people look up about a VM: IP addresses, heartbeat, uptime and the kinds of its VLANs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

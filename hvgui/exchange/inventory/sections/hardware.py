@@ -3,8 +3,6 @@
 What an inventory lacks stays None in the records. It is no gap of the cluster, because only some jobs depend on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
 

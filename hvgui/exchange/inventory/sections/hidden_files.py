@@ -4,8 +4,6 @@ A backup can leave a VM on the file of a checkpoint that isn't listed. The VM's 
 file. Copies and moves take the hidden files along, so their sizes are added to the lowest file that has a record.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.protection import CHECKPOINT_FILES, DiskChain

@@ -1,7 +1,5 @@
 """Reads and writes what ties a VM to certain nodes: local files, DVD drives, its virtual TPM and virtual SANs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 

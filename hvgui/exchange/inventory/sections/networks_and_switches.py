@@ -1,7 +1,5 @@
 """The networks of an inventory: cluster networks, links, virtual switches and live migration networks."""
 
-from __future__ import annotations
-
 import ipaddress
 from collections import Counter
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The space of the nodes' own drives and of SMB shares, as an inventory has it and as a lab writes it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The section `nodes` has what the cluster says about each member, and `hosts` wha
 parts of this module are: nodes, their memory, the release of Windows, fault domains, and GPUs.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """What protects the VMs of an inventory: Hyper-V Replica, the last backup, and the chains of their disk files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 

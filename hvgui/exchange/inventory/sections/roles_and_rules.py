@@ -4,8 +4,6 @@ The parts of this module are: roles, heartbeats, affinity rules and group sets (
 migration, resiliency and balancing. A parameter `about` is the inventory's section `cluster`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter

@@ -1,7 +1,5 @@
 """Reads how each node reaches the SAN: its multipath disks, and how it accesses each shared volume."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The storage of an inventory: Cluster Shared Volumes, other cluster disks, and where a VM's files are stored."""
 
-from __future__ import annotations
-
 import re
 
 import msgspec

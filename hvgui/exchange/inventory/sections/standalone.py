@@ -1,7 +1,5 @@
 """Reads that a host has no cluster. For the engine, such a host is a cluster of one node with the host's name."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.records.gaps import Topic

@@ -7,8 +7,6 @@ collectors write it: it gets the usual drives and resiliency, and is marked as w
 Windows doesn't say for which node a repair copies data. It's the node or drive that is missing, if there is one.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Finds the problems of an inventory that are answers: Hyper-V was reached, and said that it can't open a disk file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 Begin with `InventoryVms.build`. The parts after that class are: disks and adapters, checkpoints, and single settings.
 """
 
-from __future__ import annotations
-
 import re
 import uuid
 from collections import Counter

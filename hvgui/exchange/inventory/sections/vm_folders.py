@@ -3,8 +3,6 @@
 A folder that wasn't read is assumed beside the VM's first disk. So is one in a place that the inventory doesn't list.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.vm_settings import FOLDER_PROPERTIES, VmFolder

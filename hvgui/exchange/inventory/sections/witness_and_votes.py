@@ -4,8 +4,6 @@ With dynamic quorum, the cluster takes the vote from one node if their number is
 `witness_health.py` finds out whether the witness works.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.labels import label

@@ -1,7 +1,5 @@
 """Finds out from an inventory whether the cluster's witness works, and applies its failure to the cluster."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 

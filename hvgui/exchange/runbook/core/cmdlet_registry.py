@@ -1,7 +1,5 @@
 """A registry of functions by the cmdlets that a step runs, so that a command brings its guard into any request."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 

@@ -3,8 +3,6 @@
 Real steps, copied PowerShell and runbooks all get their lines from these, and a confirmation reports their obstacles.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable
 from typing import NamedTuple

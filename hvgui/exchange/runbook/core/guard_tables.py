@@ -1,7 +1,5 @@
 """The tables in which the guards of a step are registered, by the type of its request. See `guard.py`."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.runbook.core.guard import Declared

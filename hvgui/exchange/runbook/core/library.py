@@ -1,7 +1,5 @@
 """The files of PowerShell functions in `resources/runbook`: whole for a script, and in parts for a copy."""
 
-from __future__ import annotations
-
 import functools
 import re
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ Those functions work on the text of a command. `_change_code` first replaces its
 numbered placeholders (`\\0N\\0`), so that the patterns here can only match code, never a name.
 """
 
-from __future__ import annotations
-
 import enum
 import math
 import re

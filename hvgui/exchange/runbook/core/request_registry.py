@@ -1,7 +1,5 @@
 """A registry of functions by the type of request that they apply to."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Concatenate
 

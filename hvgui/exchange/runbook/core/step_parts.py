@@ -1,7 +1,5 @@
 """Helpers for steps of every kind: the servers that a step names, the IDs of roles, and Azure Arc's restrictions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The guards around a step that adds disks, and what it can leave behind. They call functions of add-disk.ps1."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 Such commands go to one node after the other, so all nodes are checked before the first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.exchange.runbook.core.cmdlet_registry import CmdletRegistry, WrittenLines

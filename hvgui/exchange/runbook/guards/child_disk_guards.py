@@ -1,7 +1,5 @@
 """The guard that no other VM builds on a disk of a VM that starts from off. Its first write would ruin those VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

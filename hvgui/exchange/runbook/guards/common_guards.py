@@ -4,8 +4,6 @@ Nothing is checked here: where a docstring says "Check that", the function retur
 `request_guards` and `vm_guards` decide which of them a request gets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

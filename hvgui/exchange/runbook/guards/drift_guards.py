@@ -3,8 +3,6 @@
 They compare the values that were read, or that an earlier step has written. A value that the lab assumes has none.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A VM as a request will leave it, as far as the guards of a result compare it. No engine is needed for that."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

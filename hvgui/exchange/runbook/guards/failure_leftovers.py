@@ -3,8 +3,6 @@
 For a request without an entry in `LEFT_BEHIND`, the script only reports which of the step's results are in place.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The guards before a step creates, moves, merges or deletes the files of a VM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

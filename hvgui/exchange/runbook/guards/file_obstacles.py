@@ -1,7 +1,5 @@
 """What the search of file-users.ps1 would meet in a cluster: other users of a file, and what it can't read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster, remembered_until

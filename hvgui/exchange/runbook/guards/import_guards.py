@@ -1,7 +1,5 @@
 """The guards before a step imports or copies a VM, and the report of what it has left behind if it fails."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -8,8 +8,6 @@ Each guard names the cmdlets that need it. The ordinary guards are in `guard_tab
 `space_guards`, and those of the nodes' addresses in `address_guards`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

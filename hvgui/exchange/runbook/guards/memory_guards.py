@@ -1,7 +1,5 @@
 """The guards before a step changes a VM's memory, and the report of what it has left behind if it fails."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

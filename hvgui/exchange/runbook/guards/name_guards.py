@@ -3,8 +3,6 @@
 These steps have several commands, and would otherwise fail after the first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

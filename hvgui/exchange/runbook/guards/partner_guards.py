@@ -1,7 +1,5 @@
 """The PowerShell guards that make VMs take turns: before a stop, a partner is up, and earlier guests have booted."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 

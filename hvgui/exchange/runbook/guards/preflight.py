@@ -3,8 +3,6 @@
 Each line calls `Test-Ready` of `resources/runbook/preflight.ps1`, which explains its switches.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 They are functions that are registered for a type of request in `guard_tables`. Those on VMs are in `vm_guards`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

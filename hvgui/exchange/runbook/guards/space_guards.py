@@ -4,8 +4,6 @@ It follows from the step's cmdlets. Files that exist are measured when the guard
 ones are checked where the commands put them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple

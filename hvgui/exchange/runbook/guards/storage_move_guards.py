@@ -3,8 +3,6 @@
 Its guard of free space is in `space_guards`, and that against a backup in `backup_guards`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 Settings are compared whatever the request is. Other guards are registered for a type of request in `guard_tables`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 

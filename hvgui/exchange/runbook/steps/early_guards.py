@@ -1,7 +1,5 @@
 """Brings the guards of a step forward, so that a runbook stops before it shuts a VM down for a step that would fail."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

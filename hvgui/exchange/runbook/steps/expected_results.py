@@ -4,8 +4,6 @@ Every step checks the states of its roles and nodes, and the properties that it 
 guards of a runbook wherever the request alone tells the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

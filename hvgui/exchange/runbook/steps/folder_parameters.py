@@ -1,7 +1,5 @@
 """Makes parameters of the paths in a step that the lab doesn't know. See `requests/core/asked_folders.py`."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

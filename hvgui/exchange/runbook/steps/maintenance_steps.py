@@ -1,7 +1,5 @@
 """Turns rolling maintenance into runbook steps, batch by batch."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Sequence
 

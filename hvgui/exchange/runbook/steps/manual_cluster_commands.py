@@ -4,8 +4,6 @@ A script queries the cluster before and after every command, and a stopped clust
 none of the script's settings, so it gets one block with its own.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.exchange.runbook.core.cmdlet_registry import WrittenLines

@@ -1,7 +1,5 @@
 """The runbook steps that take nodes out of service: draining, and storage maintenance mode."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Turns each request of a rehearsal into runbook steps."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Sequence
 

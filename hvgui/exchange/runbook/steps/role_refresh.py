@@ -4,8 +4,6 @@ Microsoft advises it after changes of hardware. The cmdlets for disks and discs 
 Move-VMStorage, but that only warns if it can't.
 """
 
-from __future__ import annotations
-
 from hvgui.exchange.runbook.core.cmdlet_registry import WrittenLines
 from hvgui.exchange.runbook.guards.vm_guards import vm_lookup
 from hvgui.requests.core.powershell import has_id, is_2012, quoted

@@ -3,8 +3,6 @@
 They come from `step_of`, like the steps of a runbook, and so have the same guards.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from itertools import groupby
 

@@ -1,7 +1,5 @@
 """Makes parameters of the switches in a step if no host's switches were read. The lab names them after networks."""
 
-from __future__ import annotations
-
 import re
 
 from msgspec.structs import replace

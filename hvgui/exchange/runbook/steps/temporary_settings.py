@@ -4,8 +4,6 @@ The script saves the values that the real cluster had, because the lab may only 
 inserted again, because its file is on a node that the VM may have left.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The left panel of a VM's Summary: its screen, its guest, and its hardware with the links that change it."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """What a VM's Summary says about each part of its hardware, and which command changes that part."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The graphs of a VM's Summary: processor, memory, disks and network over one time axis, with what has happened."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The Summary tab of a VM."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Signal

@@ -1,7 +1,5 @@
 """The strip above a VM's graphs: a band of the nodes that it was on, and the words of its marks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

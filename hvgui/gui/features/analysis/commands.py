@@ -1,7 +1,5 @@
 """Commands for reports and runbooks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from hvgui.gui.commands.command import CLUSTER_MENU, FILE_MENU, Command

@@ -1,7 +1,5 @@
 """Asks where to save the Health report, checks the cluster, and opens the finished page in the browser."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Compares the effect of the same failure on each release of Windows Server."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 from PySide6.QtWidgets import QLabel, QWidget

@@ -1,7 +1,5 @@
 """The command Balance."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage

@@ -1,7 +1,5 @@
 """Requests the load of every node from the lab, and lists it against the limits."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, Signal

@@ -1,7 +1,5 @@
 """Calculates the loads of the guests that bring a node to a share of its capacity, to simulate an overload."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Describes load balancing and power optimization for the properties of nodes and the cluster."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import (
     LoadWatch,

@@ -1,7 +1,5 @@
 """The badge that counts the recommendations of load balancing in the menu bar."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QToolButton
 

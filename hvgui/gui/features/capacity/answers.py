@@ -1,7 +1,5 @@
 """Keeps the answers of the Capacity tab up to date while it's shown. Time alone doesn't start a calculation."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The chart of one resource over months: its history, its trend with the range, its limit, and an option."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, timedelta

@@ -1,7 +1,5 @@
 """The panel with the page's one row of controls, and below it the chart or the details."""
 
-from __future__ import annotations
-
 import math
 
 from PySide6.QtCore import Signal

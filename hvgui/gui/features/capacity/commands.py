@@ -1,7 +1,5 @@
 """The commands that show the Capacity tab."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import CLUSTER_MENU, VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.request_commands import no_lab, not_one_vm

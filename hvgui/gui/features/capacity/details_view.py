@@ -1,7 +1,5 @@
 """What the Capacity tab shows in place of its chart on request: all findings, reasons and assumptions."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QSizePolicy, QWidget
 

@@ -1,7 +1,5 @@
 """The small dialogs of the Capacity tab: the question, and an option of the user's own."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from datetime import date
 from functools import partial

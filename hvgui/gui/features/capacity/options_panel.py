@@ -1,7 +1,5 @@
 """The panel with the table of options, a note on the selected one, and the links that add and save them."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QSignalBlocker, Signal
 from PySide6.QtWidgets import QWidget
 

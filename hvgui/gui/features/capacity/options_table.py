@@ -1,7 +1,5 @@
 """The table of Capacity's options. Each row has a link that tries it in the lab."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

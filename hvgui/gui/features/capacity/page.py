@@ -1,7 +1,5 @@
 """The contents of the Capacity tab, and what its buttons do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future
 from functools import partial

@@ -1,7 +1,5 @@
 """Turns the report into the answer of the Capacity tab: a headline, a quiet line, two figures, and the details."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The Capacity tab of the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Today's use of each resource as a bar up to its limit. It replaces the chart while there is no trend."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

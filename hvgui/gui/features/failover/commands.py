@@ -1,7 +1,5 @@
 """The commands that give a VM a role in the cluster, force quorum and end a quarantine."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import NODE, NODE_MENU, VM, VM_MENU, Command
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable

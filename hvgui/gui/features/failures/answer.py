@@ -1,7 +1,5 @@
 """The answer of a simulated failure, for each phase of the job."""
 
-from __future__ import annotations
-
 import math
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The commands that simulate a failure and end it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import TaskKind

@@ -1,7 +1,5 @@
 """The dialog for every failure. It only connects the form, the job, the answer and the graphs."""
 
-from __future__ import annotations
-
 import dataclasses
 
 from PySide6.QtCore import QSize, Qt

@@ -1,7 +1,5 @@
 """The draft of a simulated failure: the contents of its form, as requests."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from hvgui.cluster.records.storage_pool import DriveKey

@@ -1,7 +1,5 @@
 """The form: what fails, how, and when it comes back."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The cluster with what the failure will change, and below it each VM's outage: dashed before, and filling after."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ Its trial is the forecast: the same failure on a copy of the lab. Its account li
 since, and comes from the lab's record of incidents.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import Future

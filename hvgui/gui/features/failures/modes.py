@@ -1,7 +1,5 @@
 """What can fail: the failure modes that the dialog offers, the objects of each, and the requests that cause it."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

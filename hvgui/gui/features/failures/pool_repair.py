@@ -1,7 +1,5 @@
 """What the failure of a drive shows: the pool's drives, and the data that lacks a copy until it's rebuilt."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

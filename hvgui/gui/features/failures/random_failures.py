@@ -1,7 +1,5 @@
 """The texts about random failures (chaos mode)."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Chaos, FaultKind
 from hvgui.cluster.values.units import format_seconds

@@ -1,7 +1,5 @@
 """The fields for random failures: their types, their rate, the time until repair, and the seed."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Callable
 

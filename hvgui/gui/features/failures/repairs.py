@@ -1,7 +1,5 @@
 """Finds what has failed in the selected objects, for the command Restore."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The answer above Fix first: whether the cluster is all right, with the numbers of its findings."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.results.brief import PENDING, Brief, Figure

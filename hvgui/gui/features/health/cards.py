@@ -1,7 +1,5 @@
 """The cards at the top of the Health tab. Each answers one question, and leads to where the answer is shown in full."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QSize, Qt, Signal

@@ -1,7 +1,5 @@
 """The list of checks that Fix first shows while no serious finding needs the room."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.tones import Ink

@@ -1,7 +1,5 @@
 """The commands that lead to the Health tab and its parts."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import CLUSTER_MENU, PLACE, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import DialogAssembly, Steps

@@ -1,7 +1,5 @@
 """Sums up the sources of a cluster's inputs in the few lines of "Data sources"."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

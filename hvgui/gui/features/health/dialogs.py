@@ -1,7 +1,5 @@
 """The small dialogs of the Health tab: confirm a fix, accept a risk, and read what was checked."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating

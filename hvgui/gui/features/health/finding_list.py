@@ -1,7 +1,5 @@
 """The panel "Fix first": the findings, what is folded away, and what was fixed in this lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace

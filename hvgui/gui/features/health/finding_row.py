@@ -1,7 +1,5 @@
 """One finding in the list: its cause, its consequence and its button, and before and after while it's selected."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Makes the fixes of findings in the lab, remembers them for Undo, and asks a copy of the lab what one would do."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The frame that all parts of Health share: one answer, one row of controls, and the picture."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QBoxLayout, QSizePolicy, QWidget
 

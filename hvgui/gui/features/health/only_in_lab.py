@@ -1,7 +1,5 @@
 """The line on the findings that are gone only in the lab, with their list behind it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 

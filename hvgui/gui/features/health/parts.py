@@ -1,7 +1,5 @@
 """The parts of the Health tab, and the row of buttons that switches between them."""
 
-from __future__ import annotations
-
 import enum
 
 from PySide6.QtCore import Signal

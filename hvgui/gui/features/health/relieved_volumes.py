@@ -1,7 +1,5 @@
 """Withholds the fix for a full volume while files leave it. Health's report can be older than the move."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import TaskKind

@@ -1,7 +1,5 @@
 """Finds the tests of a validation that have trouble for the same reason, such as a node that is down."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The panels beside the findings: what has changed since the reading before, and what the answers rest on."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The Health tab of the cluster, and the badge beside its title."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from PySide6.QtCore import QRectF, Qt, Signal

@@ -1,7 +1,5 @@
 """The answer above Validate: whether the tests passed, with the numbers of their results."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict

@@ -1,7 +1,5 @@
 """The two lists of Validate: the tests to run, and what they have found."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 

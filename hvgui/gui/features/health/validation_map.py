@@ -1,7 +1,5 @@
 """The picture of Validate: a tile for each test, in a row for each category. It fills while the tests run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 

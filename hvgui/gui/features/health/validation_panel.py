@@ -1,7 +1,5 @@
 """The part of Health that runs the tests of Failover Cluster Manager: trouble first, and the rest folded away."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from PySide6.QtGui import QHideEvent, QShowEvent

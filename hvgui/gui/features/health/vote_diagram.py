@@ -1,7 +1,5 @@
 """The picture of the votes: a bar with the majority marked on it, which the nodes and the witness below it fill."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

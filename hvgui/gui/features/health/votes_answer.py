@@ -1,7 +1,5 @@
 """The answer above Votes: how many votes the cluster can lose."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """The part of Health that shows the votes, and on request the failures that each quorum model survives."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Signal
 from PySide6.QtGui import QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget

@@ -1,7 +1,5 @@
 """The tab All events: Windows' events if its logs were read, and those of the lab or of a followed cluster's polls."""
 
-from __future__ import annotations
-
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QRadioButton, QWidget
 

@@ -1,7 +1,5 @@
 """Dialogs that list, create, switch, rename, compare and delete the branches of a lab."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

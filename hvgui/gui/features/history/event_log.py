@@ -1,7 +1,5 @@
 """The event log with its filters and export, and an explanation of the selected event."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import QEvent, QModelIndex, QObject, QPoint, Qt, Signal

@@ -1,7 +1,5 @@
 """The model of the event log, with its filter. Events with one cause are one row that opens."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from itertools import islice
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """The timeline of a followed cluster: its recording, with the events and the gaps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Recovers the readable part of a damaged lab into a new file, and reports what was lost."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Asks what would have helped against an outage, caches the answers, and creates the labs of replays."""
 
-from __future__ import annotations
-
 from collections import deque
 from concurrent.futures import Future
 from functools import partial

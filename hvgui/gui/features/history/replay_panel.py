@@ -1,7 +1,5 @@
 """What would have helped, with Try in a lab, and the button Replay in a lab."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

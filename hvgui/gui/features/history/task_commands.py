@@ -1,7 +1,5 @@
 """Commands for tasks."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import NODE, TASK, TASK_MENU, VM, VM_MENU, VM_OR_TASK, Command
 from hvgui.gui.commands.context import CommandContext

@@ -1,7 +1,5 @@
 """Follows a task that no job's dialog can show, such as a start or a failover: its times, its end and its events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from PySide6.QtWidgets import QTreeWidgetItem

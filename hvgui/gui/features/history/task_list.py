@@ -1,7 +1,5 @@
 """The task list: running tasks first, then finished ones with their results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import chain, islice
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 `timeline_marks.py` has its data, and `timeline_painting.py` draws it.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Sequence
 from functools import partial

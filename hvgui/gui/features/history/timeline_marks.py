@@ -1,7 +1,5 @@
 """The marks on the timeline (commands, warnings and errors), their grouping, and the time scale."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING

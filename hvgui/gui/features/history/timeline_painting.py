@@ -1,7 +1,5 @@
 """Paints the timeline: its ruler and marks, and the handles of the present and of the moment that is shown."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from PySide6.QtCore import QPointF, QRectF, Qt

@@ -1,7 +1,5 @@
 """Commands for undo, redo, the timeline and branches."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens

@@ -1,7 +1,5 @@
 """Compares two migrations of a VM side by side, such as live and quick, on the same scales."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """One side of the comparison of two migrations: its graphs of memory and video, its values and its answer."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from dataclasses import dataclass

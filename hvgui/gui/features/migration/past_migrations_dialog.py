@@ -1,7 +1,5 @@
 """Compares the past live migrations of an imported cluster with hvgui's forecasts for them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from datetime import datetime
 from math import log

@@ -1,7 +1,5 @@
 """Compares migrations of a VM on a Cluster Shared Volume and on a dedicated LUN."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from functools import partial
 

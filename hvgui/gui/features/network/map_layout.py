@@ -1,7 +1,5 @@
 """Places the parts of the network map: nodes at the top, a rail for each network below them, and other devices."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from itertools import groupby
 

@@ -1,7 +1,5 @@
 """Paints the network map: nodes, networks, links, partitions and traffic. `map_layout.py` places them."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QFontMetrics, QPainter, QPixmap
 

@@ -1,7 +1,5 @@
 """Commands for virtual switches."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.gui.commands.command import NETWORK_MENU, SWITCH, Command

@@ -1,7 +1,5 @@
 """Dialogs that create a virtual switch and connect VMs to it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine

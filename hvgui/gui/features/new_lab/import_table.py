@@ -3,8 +3,6 @@
 Its three pages are the columns (`import_table_columns.py`), the VMs, and the new cluster with `sizing_panel.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Maps the columns of an imported table, previews its VMs, and remembers the mapping."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 

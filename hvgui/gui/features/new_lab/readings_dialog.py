@@ -1,7 +1,5 @@
 """The dialog with the readings of a lab's real cluster: their totals, the changes between them, and adding more."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The words and the color of the answer to whether the VMs of a table fit on a planned cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import Enum, auto
 

@@ -1,7 +1,5 @@
 """The panel on the last page of planning a cluster. Its words come from `sizing_answer.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import Signal

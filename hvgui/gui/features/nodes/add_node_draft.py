@@ -1,7 +1,5 @@
 """The server that Add node is about: its requests, its problems, and what adding it does."""
 
-from __future__ import annotations
-
 import re
 
 import msgspec

@@ -1,7 +1,5 @@
 """The form of Add node: the server, and what validation finds with it."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Collection, Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Commands for nodes: add, drain, evict, shut down, and rolling maintenance."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING

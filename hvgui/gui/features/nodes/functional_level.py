@@ -1,7 +1,5 @@
 """Updates the functional level after a rolling upgrade."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.gui.style.translate import tr

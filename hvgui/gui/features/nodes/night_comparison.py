@@ -1,7 +1,5 @@
 """Shows the last patch night of the real cluster beside what hvgui would have forecast for it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The Shut Down Cluster dialog: what happens to the VMs and servers, and how long it takes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Try it as a cluster: says what is assumed for a cluster of a standalone host's VMs, and opens it as a new lab."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """The choice of what the colors of the tiles show, and its legend."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QRectF, Qt, Signal
 from PySide6.QtGui import (
     QAccessible,

@@ -1,7 +1,5 @@
 """The cards of the open lab. They follow its changes, and VMs can be dragged onto them (see `drops.py`)."""
 
-from __future__ import annotations
-
 from collections import deque
 from concurrent.futures import Future
 

@@ -1,7 +1,5 @@
 """Shows one graph of the whole cluster in a window of its own. Importing this module imports pyqtgraph."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.features.overview.small_graphs import STYLES, ClusterTotals, Total

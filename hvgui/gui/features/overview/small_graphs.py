@@ -1,7 +1,5 @@
 """Records the totals of the cluster and paints them as four small graphs, without pyqtgraph."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ They come from two sources: the quick assessment of this very moment, and the fi
 Whatever is red or amber in the line is one row of Fix first, in the same order, so that Health's badge counts both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """The items in the cluster's status line, such as N-1 capacity. `status_items.py` decides which there are."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Commands for Cluster Shared Volumes, LUNs, SANs and storage paths."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import TYPE_CHECKING

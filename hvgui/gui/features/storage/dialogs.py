@@ -1,7 +1,5 @@
 """The dialogs that create Cluster Shared Volumes and LUNs."""
 
-from __future__ import annotations
-
 import heapq
 
 from hvgui.cluster.cluster import Cluster

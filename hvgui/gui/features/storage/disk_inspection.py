@@ -1,7 +1,5 @@
 """The picture of Inspect or edit disk: the chain of a virtual hard disk file, its properties and its errors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget

@@ -1,7 +1,5 @@
 """The graph of Extend: how long the space of a volume lasts, with its old size and with its new one."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The fields for what decides the time of work on files: the ODX of a storage system, and a volume's file system."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import FileSystem, San, Volume

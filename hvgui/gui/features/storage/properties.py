@@ -1,7 +1,5 @@
 """Lists the properties of SANs, LUNs and Cluster Shared Volumes by section."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input

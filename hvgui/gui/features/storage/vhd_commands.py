@@ -1,7 +1,5 @@
 """Commands for virtual hard disk files (VHD and VHDX), which work without a lab."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import FILE_MENU, Command
 from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.model.objects import Kind

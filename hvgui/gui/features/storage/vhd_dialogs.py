@@ -1,7 +1,5 @@
 """Dialogs that create, compact, convert, expand, merge and reconnect virtual hard disk files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path

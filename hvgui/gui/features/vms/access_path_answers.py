@@ -1,7 +1,5 @@
 """Turns the forecasts with and without SLAT, or with and without drivers, into an answer and two access paths."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

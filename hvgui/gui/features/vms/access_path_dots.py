@@ -1,7 +1,5 @@
 """Where the dots are on an arrow between two stages of an access path. Before a detour, they stand in a queue."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 DOT_RADIUS = 5.0

@@ -1,7 +1,5 @@
 """Draws a slow and a fast access path through a machine: the stages of each, and bars on a common scale."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt

@@ -1,7 +1,5 @@
 """Commands for folders, saved searches and tags."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from hvgui.gui.commands.command import VIEW_MENU, VM, VM_MENU, Command, MenuEntry

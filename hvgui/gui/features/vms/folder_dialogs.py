@@ -1,7 +1,5 @@
 """Questions about folders and saved searches."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

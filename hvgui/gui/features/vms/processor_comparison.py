@@ -1,7 +1,5 @@
 """Compares performance with and without SLAT or VMBus drivers."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 
 from msgspec.structs import replace

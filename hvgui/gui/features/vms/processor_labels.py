@@ -1,7 +1,5 @@
 """Describes processors and drivers on the pages of VMs and nodes."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input

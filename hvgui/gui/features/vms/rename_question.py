@@ -1,7 +1,5 @@
 """The question that renames a virtual machine."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.values.ids import VmId

@@ -1,7 +1,5 @@
 """Connect on a real cluster: starts Windows' Virtual Machine Connection, whose menu can also turn the VM off."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

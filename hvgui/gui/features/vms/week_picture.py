@@ -1,7 +1,5 @@
 """A small picture of a load's week, from Monday to Sunday."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from PySide6.QtCore import QPointF, QRectF, Qt

@@ -1,7 +1,5 @@
 """Turns the mouse, the touchpad and the keyboard into pointing, zooming and moving along a chart's time."""
 
-from __future__ import annotations
-
 import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple

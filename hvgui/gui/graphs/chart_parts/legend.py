@@ -1,7 +1,5 @@
 """The legend above a chart: its title, and a sample, the name and the value of each line."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from PySide6.QtCore import QEvent, QRectF, QSize, Qt

@@ -1,7 +1,5 @@
 """The box beside the pointer, with the time and the value of each line."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import NamedTuple

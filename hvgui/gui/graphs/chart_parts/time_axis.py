@@ -1,7 +1,5 @@
 """The part of the time that charts show, and the moment that is pointed at. Charts with one axis share both."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import Protocol

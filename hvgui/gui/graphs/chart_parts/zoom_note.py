@@ -1,7 +1,5 @@
 """The line below a zoomed chart: it says so, and has the link that shows all again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtGui import QResizeEvent

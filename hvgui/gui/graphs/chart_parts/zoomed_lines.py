@@ -1,7 +1,5 @@
 """The lines of a zoomed chart. Its owner only passes the last minutes, so what scrolls out of those is kept here."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

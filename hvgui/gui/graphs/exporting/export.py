@@ -1,7 +1,5 @@
 """Exports graphs and other widgets as PNG, SVG or CSV, or copies them as pictures and values."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The menu of every graph: it copies the picture or the values, and saves PNG, SVG or CSV."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

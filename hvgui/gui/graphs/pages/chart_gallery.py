@@ -1,7 +1,5 @@
 """Shows one of several charts large on a panel, and all of them small in a row below it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import numpy as np

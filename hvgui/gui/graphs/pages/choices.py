@@ -1,7 +1,5 @@
 """What the graphs of the next page open with."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject

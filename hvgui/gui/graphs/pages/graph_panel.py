@@ -1,7 +1,5 @@
 """The base of all graph panels: a gallery of charts, updated at most fifteen times a second while visible."""
 
-from __future__ import annotations
-
 import math
 from functools import partial
 from typing import TYPE_CHECKING

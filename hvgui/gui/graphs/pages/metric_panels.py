@@ -1,7 +1,5 @@
 """The graph panels of nodes, VMs, LUNs, Cluster Shared Volumes and SANs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A node's memory: a graph by VM, available memory, overcommitment, and how many more VMs fit."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from itertools import chain, islice
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The horizontal bar chart, and the bar of a node's memory that is built on it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The video that a client plays from a VM: the state of its player, and its picture."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

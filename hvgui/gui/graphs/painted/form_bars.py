@@ -1,7 +1,5 @@
 """The bars beside a form, which follow what is entered."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

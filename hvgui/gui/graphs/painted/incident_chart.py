@@ -1,7 +1,5 @@
 """Paints the chart of an incident, which `hvgui.exchange.reports.incident_chart` lays out."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import Qt

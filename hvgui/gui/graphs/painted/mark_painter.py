@@ -1,7 +1,5 @@
 """Paints the marks of a chart that the window shares with a report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Draws what the VMs of a node have, and what they may grow to, against the memory that the node has for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The base of the graphs that paint themselves, such as passes and lanes. They have the menu of every graph."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QMetaMethod, Qt
 from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QKeySequence, QPainter, QPaintEvent
 from PySide6.QtWidgets import QWidget

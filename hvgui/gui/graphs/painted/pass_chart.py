@@ -1,7 +1,5 @@
 """The passes of a live migration as bars: the memory that each has to copy, and the pause at the end."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The base of the charts that `hvgui.exchange.reports` lays out, so that the window and a report look alike."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QEvent, QPointF, QRectF

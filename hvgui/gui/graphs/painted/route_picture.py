@@ -1,7 +1,5 @@
 """The picture of a way that a VM or its files take: cards joined by arrows."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, Qt

@@ -1,7 +1,5 @@
 """The lines of a plot. In most frames of a job they only change around "now", so only that strip is painted again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 

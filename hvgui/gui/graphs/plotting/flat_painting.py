@@ -4,8 +4,6 @@ On screen, shapes are in seconds and bytes, and Qt scales them. An SVG file only
 for a moment of the second day. And the lines would keep their width in a picture of twice the resolution.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """Finds a place for a label in a plot where no line and no other label is. All places are in pixels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import numpy as np

@@ -4,8 +4,6 @@ Pages and dialogs share its look. It is optimized for speed: no automatic ranges
 and decimated points. pyqtgraph is imported by the first plot, unless it has been preloaded.
 """
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The label of a band or a limit in a plot. It moves out of the way of the lines, and never hides one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

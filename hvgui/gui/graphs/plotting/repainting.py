@@ -1,7 +1,5 @@
 """Keeps a plot's items from leaving traces on the screen when they move."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QLineF
 from PySide6.QtGui import QTransform
 from PySide6.QtWidgets import QGraphicsItem, QGraphicsLineItem

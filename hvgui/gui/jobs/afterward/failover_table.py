@@ -1,7 +1,5 @@
 """A row for each node and site: what its failure does without a job, and with it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QPointF, QRectF
 from PySide6.QtGui import QFontMetrics, QPainter, QRegion
 from PySide6.QtWidgets import QWidget

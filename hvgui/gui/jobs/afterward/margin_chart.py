@@ -1,7 +1,5 @@
 """What the week and the months have in common: axes, a limit, the line for now, and reading by pointer or keyboard."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt

@@ -1,7 +1,5 @@
 """Connects the row Afterward with its pictures, which take the place of a dialog's live graph."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Signal

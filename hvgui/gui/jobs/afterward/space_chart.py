@@ -1,7 +1,5 @@
 """How a volume, LUN or drive has filled, and how it goes on with and without a job."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from datetime import date, timedelta

@@ -1,7 +1,5 @@
 """What the pictures call a job, and the resources that it changes."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.results.margin_pictures import MarginPicture, Resource

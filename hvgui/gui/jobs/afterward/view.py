@@ -1,7 +1,5 @@
 """Shows the pictures of one item of the row Afterward, below their buttons or their title."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

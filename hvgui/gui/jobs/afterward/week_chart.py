@@ -1,7 +1,5 @@
 """What the guests want of a node or a SAN in a usual week, with and without a job."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 

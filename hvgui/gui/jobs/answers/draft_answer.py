@@ -1,7 +1,5 @@
 """The card of a draft: its dialog's words, with the judge's color and warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

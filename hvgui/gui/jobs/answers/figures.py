@@ -1,7 +1,5 @@
 """The large figures that the answers of most jobs share. A figure that isn't known is left out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -3,8 +3,6 @@
 It's made without widgets. The job's own words come from the function that its `JobKind` names.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace

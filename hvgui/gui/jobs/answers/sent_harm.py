@@ -1,7 +1,5 @@
 """The harm of a job after it was sent: what its forecast has foreseen, as far as that still holds."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The sentences that the answers of most jobs share."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What every job's answer says about facts that aren't known, and the button that gets them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """A job in a lab: its requests go straight to the simulation, and an undo takes them back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Runs the lab's clock faster through the stretches of one job in which little changes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject

@@ -3,8 +3,6 @@
 It reads the requests and not their plans, because after the job a plan would find its names and slots taken.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Copy result: the answer and the graphs that a dialog shows, as a picture and as text, for a ticket or a slide."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 

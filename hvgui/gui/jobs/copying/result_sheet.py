@@ -1,7 +1,5 @@
 """The picture of Copy result. Its reader can't click anything, so it has no buttons, links or tabs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from PySide6.QtCore import QEvent, QObject, QPoint, QRect, Qt

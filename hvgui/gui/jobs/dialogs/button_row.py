@@ -1,7 +1,5 @@
 """The bottom row of a job's dialog. No button moves when a forecast arrives."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from PySide6.QtCore import QEvent, QObject, Qt

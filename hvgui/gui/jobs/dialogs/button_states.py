@@ -14,8 +14,6 @@ While a job runs, the blue button is Run in background. At its end, it's the nex
 a cancellation, the job's `NextStep` after a success, and otherwise Close.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A press that comes before the draft is checked or judged. It's carried out later, or a hint says why it isn't."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace

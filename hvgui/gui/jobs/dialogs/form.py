@@ -1,7 +1,5 @@
 """The left side of a `RequestDialog`: fields that give requests, and the job's steps once they are sent."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator, Sequence
 

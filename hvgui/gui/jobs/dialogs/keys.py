@@ -1,7 +1,5 @@
 """Esc, Ctrl+Z and Ctrl+Y in a job's dialog, wherever the focus is."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject
 from PySide6.QtGui import QKeyEvent, QKeySequence
 from PySide6.QtWidgets import QAbstractSpinBox, QComboBox, QDialog, QLineEdit, QWidget

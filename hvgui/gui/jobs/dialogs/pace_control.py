@@ -1,7 +1,5 @@
 """The one control for how fast a job runs in a lab: Skip ahead, with a menu for slow motion and for waits."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QAction
 from PySide6.QtWidgets import QMenu, QWidget

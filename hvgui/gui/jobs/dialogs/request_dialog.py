@@ -1,7 +1,5 @@
 """The dialog of a `RequestJob`: its form at the left, and its answer, one picture and one graph at the right."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from PySide6.QtWidgets import QWidget

@@ -1,7 +1,5 @@
 """One condition of an experiment: its heading, a field for typing, the slider, and a sentence on its track."""
 
-from __future__ import annotations
-
 import re
 
 from PySide6.QtCore import QEvent, Qt, Signal

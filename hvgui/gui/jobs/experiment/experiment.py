@@ -6,8 +6,6 @@ values that the slider has passed meanwhile are left out. A large cluster gets s
 rests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial

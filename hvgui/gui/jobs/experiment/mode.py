@@ -1,7 +1,5 @@
 """The mode of a job's dialog in which other conditions are tried."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from PySide6.QtCore import QObject

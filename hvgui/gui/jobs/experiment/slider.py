@@ -1,7 +1,5 @@
 """A logarithmic slider whose track shows where others would notice a job, with a mark at the real value."""
 
-from __future__ import annotations
-
 from itertools import groupby, pairwise
 
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSignalBlocker, QSize, Qt, Signal

@@ -1,7 +1,5 @@
 """The chart that compares the forecasts of an experiment."""
 
-from __future__ import annotations
-
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.graphs.plotting.plot import Drawing
 from hvgui.gui.style.translate import tr

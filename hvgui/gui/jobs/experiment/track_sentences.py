@@ -1,7 +1,5 @@
 """The sentence below a slider: where on its track others would notice the job."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import takewhile
 from typing import NamedTuple

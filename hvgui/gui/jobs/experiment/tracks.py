@@ -1,7 +1,5 @@
 """The logarithmic scale of a slider, and what the trials have found along it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The view that takes the place of a job's form, answer and buttons while the user tries other conditions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, ClassVar
 

@@ -1,7 +1,5 @@
 """The course of a job on storage in a lab: each VM's phases, as its tasks have had them and as they are forecast."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The stage of a job: a button for each of its views, and the lanes of the selected one."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The rows of a job on storage: one for each of several VMs, or for each phase. They share the stage's time axis."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

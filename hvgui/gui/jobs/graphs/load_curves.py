@@ -1,7 +1,5 @@
 """The curves of a job on storage: the traffic of guests and jobs as a stack, and the estimated latency as a band."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The stage of a job on storage: its progress, and the traffic of the storage that limits it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

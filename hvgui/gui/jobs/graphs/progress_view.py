@@ -3,8 +3,6 @@
 A lab feeds it with its forecast and its samples, and a real step with its polls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """What a job notes of each frame while it runs, for its graphs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """A quantity that a job notes itself, because the history of the graphs doesn't have it."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from hvgui.gui.measurements.ring_buffers import Line

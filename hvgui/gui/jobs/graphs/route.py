@@ -1,7 +1,5 @@
 """A job's route in words: the device that limits it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster

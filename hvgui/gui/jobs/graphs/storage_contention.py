@@ -1,7 +1,5 @@
 """The SANs and pools that a job shares with guests, and their load, for its graphs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 

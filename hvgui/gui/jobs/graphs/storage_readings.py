@@ -1,7 +1,5 @@
 """The load of the storage around a job. A job keeps its own, because a large copy outlasts the window's history."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """What a job's graph can show. A view names its curves, and what a forecast has to record for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

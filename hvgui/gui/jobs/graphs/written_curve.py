@@ -1,7 +1,5 @@
 """How much a job in a lab has written, and how that will go on."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any

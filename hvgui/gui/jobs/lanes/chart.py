@@ -1,7 +1,5 @@
 """The base of graphs with lanes: their places, their painting and their scrolling."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

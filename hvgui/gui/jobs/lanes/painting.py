@@ -1,7 +1,5 @@
 """Paints the lanes that are in view, with their legend and their time axis."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

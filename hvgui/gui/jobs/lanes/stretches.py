@@ -1,7 +1,5 @@
 """The bars of a lane: what a job does from when to when."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

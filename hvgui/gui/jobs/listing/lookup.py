@@ -1,7 +1,5 @@
 """Finds the job of a task or a VM. Menus and bands ask this, so it loads nothing of the dialogs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.events import Event

@@ -1,7 +1,5 @@
 """The list of a lab's jobs, each with its owner. Menus ask it, so it imports no job."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Gathers the running tasks into the jobs that a user has asked for: one drain, and not its twenty migrations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import TYPE_CHECKING, Any, NamedTuple

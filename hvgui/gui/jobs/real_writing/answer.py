@@ -1,7 +1,5 @@
 """The answer of a real step that is writing: its phase, how far that is, and what it costs the other VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from heapq import nlargest
 from statistics import fmean

@@ -1,7 +1,5 @@
 """Feeds the view Progress with what the polls of a real step have measured."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """A job that writes disks, and that follows its step if it runs on a real cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.results.metrics import MeasuredDisks

@@ -1,7 +1,5 @@
 """The polled latencies of the other VMs on the storage that a real job writes to."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from math import inf, isnan, nan
 from statistics import fmean, median

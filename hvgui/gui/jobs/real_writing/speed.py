@@ -1,7 +1,5 @@
 """The speed and the time left of a real job, from its polled percentages."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

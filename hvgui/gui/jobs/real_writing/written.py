@@ -1,7 +1,5 @@
 """Turns the polled jobs of a real step into bytes, a share and a speed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Lists what a refused job needs, and what is free, in each place that it could use."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds another choice in a job's form that ends its leading warning. Each is forecast before it's offered."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The rule for every remedy of a refusal or a warning: it's tried on the whole selection before it's offered."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 

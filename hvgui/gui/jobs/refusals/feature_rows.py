@@ -1,7 +1,5 @@
 """Compares the processor features of two nodes with those that a guest sees, with and without compatibility."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from typing import NamedTuple

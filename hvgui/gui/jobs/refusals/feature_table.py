@@ -1,7 +1,5 @@
 """The picture of processor compatibility: a row for each feature that differs, and who has it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPointF, QRectF, QSize
 from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QWidget

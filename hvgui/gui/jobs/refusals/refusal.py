@@ -1,7 +1,5 @@
 """Finds the refusal of a draft, and words the answer that stands above its picture."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec.structs import replace

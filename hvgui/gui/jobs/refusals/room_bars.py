@@ -1,7 +1,5 @@
 """The picture of too little memory or space: what is needed lies in what is free, and the rest sticks out."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QRectF, QSize, Qt
 from PySide6.QtGui import QBrush, QPainter, QRegion
 from PySide6.QtWidgets import QWidget

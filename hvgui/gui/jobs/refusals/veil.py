@@ -1,7 +1,5 @@
 """Dims a picture that doesn't show what the form asks for, because that is refused or still being forecast."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject, Qt
 from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QWidget

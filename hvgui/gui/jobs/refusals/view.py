@@ -1,7 +1,5 @@
 """Shows the picture of a refusal in the place of a job's usual one. A refusal that has none dims the usual one."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 

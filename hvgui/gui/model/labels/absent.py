@@ -1,7 +1,5 @@
 """The text for a value that an object doesn't have. A VM's page leaves its row out."""
 
-from __future__ import annotations
-
 from hvgui.gui.style.translate import tr
 
 

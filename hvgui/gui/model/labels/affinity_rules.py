@@ -1,7 +1,5 @@
 """Describes affinity rules and the start order by sets."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.values.ids import VolumeId

@@ -1,7 +1,5 @@
 """Describes load balancing: its settings, the state of recommendations, and overloaded resources."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import (
     PATIENCE,

@@ -1,7 +1,5 @@
 """Says that connections are lost: with their number, unless that is made up (see `knowledge.clients`)."""
 
-from __future__ import annotations
-
 from hvgui.gui.style.translate import counted, tr
 
 

@@ -1,7 +1,5 @@
 """Describes failover policies, heartbeats, isolated and quarantined nodes, and sites."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Marks the figures of the present that rest on a stand-in. See `cluster/rules/knowledge/assumed_figures.py`."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Operation, Task

@@ -1,7 +1,5 @@
 """Describes a followed cluster: what it is, how old its last reading is, and what doesn't answer."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.records.gaps import LastKnown

@@ -1,7 +1,5 @@
 """Words that the dialogs of all jobs share."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import tr
 

@@ -1,7 +1,5 @@
 """Describes networks, links, virtual switches and the connections of network adapters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Describes nodes: membership, Cluster service, drain status and misconfigurations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence, Set
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Describes a Storage Spaces Direct pool: the health of its volumes, the state of its drives, and its repairs."""
 
-from __future__ import annotations
-
 from math import inf
 
 from hvgui.cluster.cluster import Cluster

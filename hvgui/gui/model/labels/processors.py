@@ -1,7 +1,5 @@
 """What is known of a server's processors, and in which cases a machine has a slow way and a fast one."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.nodes import Node

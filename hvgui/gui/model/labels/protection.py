@@ -1,7 +1,5 @@
 """The rows of a VM's card Protection: what was read of its replica, its backups and its disk chains."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

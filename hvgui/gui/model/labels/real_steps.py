@@ -1,7 +1,5 @@
 """Describes the steps that are carried out on a followed cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Describes what depends on the release: VM generation, configuration version, devices and rolling upgrades."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vm_settings import CheckpointType, DeviceKind

@@ -1,7 +1,5 @@
 """The remarks below the answer of a dialog: what the checks and the forecast say, each thing once."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.results.assessment import Assessment

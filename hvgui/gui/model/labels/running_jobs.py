@@ -1,7 +1,5 @@
 """How long a job still takes. Every place in the window gets that from here."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import Operation, Task

@@ -1,7 +1,5 @@
 """Labels that say where a figure comes from, and the table of what a cluster rests on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 from weakref import WeakKeyDictionary

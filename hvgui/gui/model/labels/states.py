@@ -1,7 +1,5 @@
 """The names and icons of states, phases and tasks, and the formatting of single values."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING

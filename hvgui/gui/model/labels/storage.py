@@ -1,7 +1,5 @@
 """Describes the state of volumes and LUNs, and how nodes access them."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from hvgui.cluster.cluster import Cluster

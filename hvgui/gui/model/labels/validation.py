@@ -1,7 +1,5 @@
 """Names and icons of validation results, and a function that opens a report in the browser."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Describes VMs and their tasks: state, current activity, remaining time and duplicate identities."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster

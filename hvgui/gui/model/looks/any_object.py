@@ -1,7 +1,5 @@
 """Gives the look of any object that has a state."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 
 from hvgui.cluster.cluster import Cluster

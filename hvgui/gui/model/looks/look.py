@@ -1,7 +1,5 @@
 """The look of one object, which all views share."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec.structs import replace
 

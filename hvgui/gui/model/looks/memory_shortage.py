@@ -1,7 +1,5 @@
 """VMs that are short of memory. Only the measurements tell that, so it's added to the look that their records give."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The looks of networks, links and virtual switches."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import Link, Network, VirtualSwitch

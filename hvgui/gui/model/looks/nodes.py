@@ -1,7 +1,5 @@
 """The look of a node. Every problem has its own words and icon."""
 
-from __future__ import annotations
-
 import enum
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The looks of volumes, LUNs, storage systems, a pool's drives and a VM's disks."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The look of a VM."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from msgspec.structs import replace

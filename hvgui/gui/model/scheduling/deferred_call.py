@@ -1,7 +1,5 @@
 """Calls that wait for a quiet turn of the event loop."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

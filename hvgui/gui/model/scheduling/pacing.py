@@ -1,7 +1,5 @@
 """What all deferred work shares, because it all competes for the one main thread."""
 
-from __future__ import annotations
-
 BUSY_SECONDS = 0.006
 """After this much other work, deferred work lets input and painting go first."""
 

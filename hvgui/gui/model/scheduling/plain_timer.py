@@ -1,7 +1,5 @@
 """Creates a named Qt timer in one call."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import QObject, QTimer

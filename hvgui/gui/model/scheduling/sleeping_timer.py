@@ -1,7 +1,5 @@
 """A timer that any thread can wake, and that costs nothing while there is no work."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time

@@ -1,7 +1,5 @@
 """Runs long work on the main thread in short slices."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 

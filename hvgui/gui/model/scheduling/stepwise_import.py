@@ -1,7 +1,5 @@
 """Imports modules one per step, so that the window can answer in between."""
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import sys

@@ -1,7 +1,5 @@
 """The settings of automatic balancing, with their effect on the current loads."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Any, NamedTuple

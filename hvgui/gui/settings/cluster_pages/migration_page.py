@@ -1,7 +1,5 @@
 """Live migration settings: transport, simultaneous migrations, and how a drain moves VMs of low priority."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

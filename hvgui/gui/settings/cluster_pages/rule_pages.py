@@ -1,7 +1,5 @@
 """The pages for affinity rules, anti-affinity classes, and the sets of VMs that define the start order."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, ClassVar

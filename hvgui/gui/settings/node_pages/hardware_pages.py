@@ -1,7 +1,5 @@
 """The pages for the memory and the GPUs of nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The page that overloads a node, to see how load balancing responds."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The page that simulates misconfigurations of nodes, and fixes them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

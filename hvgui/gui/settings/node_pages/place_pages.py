@@ -1,7 +1,5 @@
 """The pages for where nodes stand, and whether they vote."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

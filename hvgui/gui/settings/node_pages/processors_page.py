@@ -1,7 +1,5 @@
 """The page that replaces a node's processors."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Boot order and DVD drive pages: the devices that a VM starts from, and the image in its drive."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from PySide6.QtCore import QSize, Qt

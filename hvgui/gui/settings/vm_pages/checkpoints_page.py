@@ -1,7 +1,5 @@
 """Checkpoints page: the checkpoint type of a VM, and its existing checkpoints."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

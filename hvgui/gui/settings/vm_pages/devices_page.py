@@ -1,7 +1,5 @@
 """Host devices page: the GPUs and other devices of its node that a VM uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Load page: a guest's simulated load: processor, memory, disk and network over time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any

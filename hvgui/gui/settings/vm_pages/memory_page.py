@@ -1,7 +1,5 @@
 """Memory page: shows a VM's memory, and leads to Dynamic Memory, which has the only form for it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

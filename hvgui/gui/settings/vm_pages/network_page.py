@@ -1,7 +1,5 @@
 """Network adapters page: the connection and the MAC address of each adapter, and adding or removing adapters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Processor page: the number of virtual processors, resource control, and processor compatibility."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Resiliency page: how long a VM waits for its node and its storage, and its preferred site."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tags page: which of the cluster's tags the VMs have, and new ones."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Allows changes to a followed cluster, and says what goes on when the window leaves it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 

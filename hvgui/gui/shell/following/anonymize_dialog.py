@@ -1,7 +1,5 @@
 """The dialog that saves a copy of a recording in which all names are replaced."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Asks before something is opened in the window that follows a cluster, because that would end the recording."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

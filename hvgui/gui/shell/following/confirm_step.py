@@ -1,7 +1,5 @@
 """The confirmation of a step on a followed cluster. It's the only place in the window that sends one."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 

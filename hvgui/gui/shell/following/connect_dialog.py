@@ -1,7 +1,5 @@
 """The dialog that asks which real cluster to follow, and says why the last attempt has failed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

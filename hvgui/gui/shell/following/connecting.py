@@ -1,7 +1,5 @@
 """Starts to follow a real or the practice cluster, or opens a recording, on a worker thread."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The window that checks the connection to a cluster, and lists the result of each query by node."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Adds the band, the notifications, Rehearse from here and real steps to the window on a followed cluster."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

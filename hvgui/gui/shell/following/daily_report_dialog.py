@@ -1,7 +1,5 @@
 """The dialog that shows today's report, and sets up a task that sends one every day."""
 
-from __future__ import annotations
-
 import getpass
 import os
 import sys

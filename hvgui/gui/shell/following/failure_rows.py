@@ -1,7 +1,5 @@
 """The rows of the band that keep the failures of real steps in view, on every page."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt

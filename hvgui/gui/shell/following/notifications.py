@@ -1,7 +1,5 @@
 """Tells the desktop when a node goes down, a VM fails, a finding is critical or the connection is lost, and the end."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The check boxes of a confirmation, each of which accepts one obstacle of one object."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import Signal

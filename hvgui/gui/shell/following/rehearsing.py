@@ -3,8 +3,6 @@
 That window is another process, so a lab at full speed can't hold up the polls, and each can be closed alone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Future
 from functools import partial

@@ -1,7 +1,5 @@
 """Help > Test this computer: says what will be done, and fills in each step's result once the user has started it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The rows of the band that count the steps of each running sequence, on every page."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QFrame, QWidget

@@ -1,7 +1,5 @@
 """The answer at the top of a confirmation: its headline, color, time, warnings and details."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

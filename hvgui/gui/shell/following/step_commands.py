@@ -1,7 +1,5 @@
 """Shows the commands of a step in its confirmation, and explains those that aren't cmdlets of Windows."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QMimeData

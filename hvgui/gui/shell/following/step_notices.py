@@ -3,8 +3,6 @@
 Failures and running sequences get no notice, because the band shows them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 

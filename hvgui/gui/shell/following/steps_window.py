@@ -1,7 +1,5 @@
 """The list of who has carried out what on a followed cluster, and when."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """What the time row has on a followed cluster: the real time, the recording, a field for any moment, and Now."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 

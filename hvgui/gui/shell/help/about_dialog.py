@@ -1,7 +1,5 @@
 """The About window: version, components and licenses."""
 
-from __future__ import annotations
-
 import platform
 import sqlite3
 import tomllib
@@ -14,7 +12,6 @@ from PySide6.QtCore import Qt, qVersion
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QHeaderView, QSplitter, QTreeWidgetItem, QWidget
 
-from hvgui import __version__
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.shell.help.problem_report import versions
 from hvgui.gui.style.translate import tr
@@ -26,6 +23,7 @@ from hvgui.gui.widgets.controls import (
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.shipped import shipped_file
+from hvgui.version import __version__
 
 _VERSIONS: Mapping[str, Callable[[], str]] = {
     "hvgui": lambda: __version__,

@@ -1,7 +1,5 @@
 """Finds the page of the guide for what is on screen, and gives every dialog the key F1."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

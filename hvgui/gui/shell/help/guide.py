@@ -3,8 +3,6 @@
 Each folder is a part of the guide, and its name is the part's title. The numbers of folders and files give the order.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import cached_property

@@ -4,8 +4,6 @@ A message can contain any name, also of a VM that is gone, so messages are left 
 remains is hvgui's own: the places in its code, the types of errors, the codes of events, and the log's fixed wording.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The problem report: what went wrong in hvgui, the versions, and what happened before."""
 
-from __future__ import annotations
-
 import platform
 import sqlite3
 import sys
@@ -13,7 +11,6 @@ from PySide6.QtCore import QUrl, qVersion
 from PySide6.QtGui import QDesktopServices, QGuiApplication
 from PySide6.QtWidgets import QPlainTextEdit, QWidget
 
-from hvgui import __version__
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_clock
@@ -26,6 +23,7 @@ from hvgui.gui.widgets.controls import (
     read_only_text,
 )
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
+from hvgui.version import __version__
 
 
 class ProblemReportDialog(FormDialog):

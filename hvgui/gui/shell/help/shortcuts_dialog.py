@@ -1,7 +1,5 @@
 """The dialog that lists the keyboard shortcuts."""
 
-from __future__ import annotations
-
 from PySide6.QtGui import QKeySequence
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 

@@ -1,7 +1,5 @@
 """Corrects typos in a search, for the command palette and the guide."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """What administrators look for in the command palette, but hvgui doesn't do. One row says so."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 GUIDE_TOPIC = "accuracy#What isn't simulated"

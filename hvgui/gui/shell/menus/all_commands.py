@@ -1,7 +1,5 @@
 """Collects the commands and the kinds of job of all features."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import Command
 from hvgui.gui.features.analysis import commands as runbook_commands
 from hvgui.gui.features.balancing import commands as tip_commands

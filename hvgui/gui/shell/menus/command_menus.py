@@ -8,8 +8,6 @@ Of a pair of opposite commands, only the relevant one is offered. If neither is 
 which one is shown with its reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 `palette_model.py` finds the entries. If nothing is selected that a command acts on, the palette asks for the object.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial

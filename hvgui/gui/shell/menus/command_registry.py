@@ -1,7 +1,5 @@
 """Creates one QAction per command when it is first needed, and keeps it up to date."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 
 from PySide6.QtCore import QObject, Qt

@@ -1,7 +1,5 @@
 """The words that the command palette finds commands by, apart from their titles and `microsoft_words.py`."""
 
-from __future__ import annotations
-
 KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.live-migrate-ask": (
         *("migrate", "move", "move VM", "vMotion", "live migration", "ARP", "pre-copy", "dirty pages", "blackout"),

@@ -4,8 +4,6 @@ No menu but File has more than `MAX_ENTRIES`, and there is one level of submenus
 command open as a list in the palette. For a pair of opposite commands, only the first is listed (see `command_menus`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import msgspec

@@ -4,8 +4,6 @@ A key is a command's ID, or `command#page`. The labels of Hyper-V Manager and Fa
 earlier releases. Some are written from memory, so they only serve the search, and never name anything in the window.
 """
 
-from __future__ import annotations
-
 import functools
 
 _PATH_MARK = " > "

@@ -1,7 +1,5 @@
 """Tells which disabled menu entries need no line of explanation, because the window already shows why."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, VIEW_MENU, Command, chosen
 from hvgui.gui.commands.context import CommandContext

@@ -1,7 +1,5 @@
 """Compare, whose window collects the pages of several features."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext

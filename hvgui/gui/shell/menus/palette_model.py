@@ -4,8 +4,6 @@ A rank is a tuple that sorts the best match first. It begins with a `MatchKind`,
 one kind of entry before or after the others that match equally well.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

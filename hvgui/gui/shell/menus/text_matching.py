@@ -1,7 +1,5 @@
 """Rates how well a title matches what was typed into the command palette."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Commands that control the simulation: play, pause, step and speed."""
 
-from __future__ import annotations
-
 import math
 from functools import partial
 

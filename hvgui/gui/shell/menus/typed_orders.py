@@ -1,7 +1,5 @@
 """Splits a search such as `migrate sql01 to node2` into the words of a command, its object and a destination."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

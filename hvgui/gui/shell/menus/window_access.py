@@ -1,7 +1,5 @@
 """Lets the commands of the shell reach the whole main window. Those of features only have `CommandContext.window`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, cast
 

@@ -1,7 +1,5 @@
 """The commands of the File, Edit and Help menus that belong to no feature."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Ranks commands by how many words of a sentence they have, for a search that nothing matches as a whole."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """Tasks and events below the details, with a count of the warnings and errors that weren't seen yet."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

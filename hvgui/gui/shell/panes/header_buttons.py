@@ -1,7 +1,5 @@
 """Lists the buttons in the header of each kind of object. `buttons_of` selects them for what is shown."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.records.storage import LunUse

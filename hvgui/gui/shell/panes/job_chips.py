@@ -1,7 +1,5 @@
 """The running jobs as chips in the closed Tasks bar."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import QRectF, QSize, Qt, Signal

@@ -1,7 +1,5 @@
 """Arranges the panes of a lab and connects them, so that all act on the same selection."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """F2 and Delete in the tree, on tiles and in lists of VMs. They are no shortcuts, so other views keep theirs."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QEvent, QObject, Qt, Signal
 from PySide6.QtGui import QKeyEvent
 

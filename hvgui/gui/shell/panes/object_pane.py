@@ -1,7 +1,5 @@
 """The right side of the window: the selected object's header with its buttons, the tabs and the status line."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The pages that the user has visited, for Back and Forward. It has no widgets, and never changes the lab."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Tells a screen reader when work in the background has ended. On the screen, its chip just disappears."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary

@@ -1,7 +1,5 @@
 """The left side of the window: the filter, New VM, and the tree below."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 
 from PySide6.QtCore import QEvent, QModelIndex, Qt, Signal

@@ -3,8 +3,6 @@
 A row is a single cell, so that long names can use the space that the state doesn't need.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from itertools import takewhile

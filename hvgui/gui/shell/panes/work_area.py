@@ -1,7 +1,5 @@
 """Divides the window among the tree, the object's page, and tasks and events."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QByteArray, QEvent, QObject, QSize, Qt
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QSplitter, QWidget

@@ -1,7 +1,5 @@
 """Remembers where in the lab's history each step of a chapter began, and returns there with the lab's undo."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 

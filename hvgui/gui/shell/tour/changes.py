@@ -1,7 +1,5 @@
 """Tells the tour's changes to the lab from the user's, and deletes the branches that only hold the tour's."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

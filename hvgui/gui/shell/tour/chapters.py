@@ -1,7 +1,5 @@
 """The script of the tour. The guide's page on the article has the same chapters."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The tour's one button, and the keys of a presenter's remote. They work whatever a step has opened."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import QEvent, QObject, Qt

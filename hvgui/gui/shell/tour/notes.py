@@ -1,7 +1,5 @@
 """The line below the caption of a step. Each reads the cluster, so it changes while the audience watches."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine

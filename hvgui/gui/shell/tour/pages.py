@@ -1,7 +1,5 @@
 """The words in the tour's column: the list of chapters, or one chapter with its steps."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import Qt, Signal

@@ -1,7 +1,5 @@
 """The tour's column at the left of the window. Dialogs open beside it, and its one button never moves."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtWidgets import QFrame, QMenu, QToolButton, QWidget

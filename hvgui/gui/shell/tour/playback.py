@@ -1,7 +1,5 @@
 """What happens while the audience watches a step: its job or request is sent, and the clock runs until that ends."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Signal

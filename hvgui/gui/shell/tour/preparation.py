@@ -1,7 +1,5 @@
 """Gets the lab ready for a step of the tour: makes the requests that its needs ask for, and skips their waits."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from concurrent.futures import Future

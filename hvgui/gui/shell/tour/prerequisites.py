@@ -3,8 +3,6 @@
 A need looks at the cluster and returns the next obstacle, or None once it is met. It is asked again after each remedy.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass

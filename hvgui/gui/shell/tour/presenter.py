@@ -1,7 +1,5 @@
 """Goes through the tour in one lab, and decides what its one button does next."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What the tour offers to do about an obstacle. The user's consent is given to one of these."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum, unique
 

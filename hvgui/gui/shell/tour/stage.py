@@ -1,7 +1,5 @@
 """Puts the subject of a step on the screen, with no other window over it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, cast

@@ -1,7 +1,5 @@
 """What the tour is made of: chapters, their steps, and what those put on the screen."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from dataclasses import dataclass

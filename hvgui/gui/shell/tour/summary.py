@@ -1,7 +1,5 @@
 """The tour's last page: the idea of each chapter, and what to try next."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Controls to select one of several values: a drop-down list, or buttons with explanations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterable, Mapping
 

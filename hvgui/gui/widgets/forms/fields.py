@@ -4,8 +4,6 @@
 value. `FormPage` arranges the fields, enables and hides them, and shows errors below them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypedDict, Unpack

@@ -1,7 +1,5 @@
 """Fields for the path of a file or folder."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 from pathlib import Path

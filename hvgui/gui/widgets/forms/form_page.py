@@ -1,7 +1,5 @@
 """A page that is a form, and the layout of its rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, TypeGuard

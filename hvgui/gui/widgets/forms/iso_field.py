@@ -1,7 +1,5 @@
 """The button Browse beside a field for the path of an ISO file."""
 
-from __future__ import annotations
-
 from pathlib import PureWindowsPath
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Lists for forms: with columns, check boxes, a filter, or an order that can be changed."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -5,8 +5,6 @@ for a duration has none until it has shown one, and refuses such a number. In co
 seconds: see `hvgui.cluster.values.units`.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The part of a form that opens with More options."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QEvent, QTimer

@@ -3,8 +3,6 @@
 They show no such separators, because deleting a digit of `1,000` would leave a number with decimals.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtCore import QLocale, Qt

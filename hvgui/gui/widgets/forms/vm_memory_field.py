@@ -3,8 +3,6 @@
 Hyper-V Manager takes memory in MB, and Windows Admin Center in GB. People type what they are used to.
 """
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtWidgets import QWidget
 

@@ -1,7 +1,5 @@
 """Puts replayed steps together with the preflight and the final guards."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Keeps a clone or import off the real network if only the lab's default has connected it. Such a copy is a *twin*."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

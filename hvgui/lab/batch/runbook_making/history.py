@@ -1,7 +1,5 @@
 """Reads from a lab's file the states and requests that a runbook is made from."""
 
-from __future__ import annotations
-
 import sqlite3
 
 import msgspec

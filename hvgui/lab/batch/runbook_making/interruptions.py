@@ -1,7 +1,5 @@
 """Finds the VMs that a step stops, restarts or disconnects. Migrations have their own measurements."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """When the steps of a runbook begin and end, and what clients notice of them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

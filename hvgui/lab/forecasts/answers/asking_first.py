@@ -1,7 +1,5 @@
 """Decides whether a command asks before it's sent. The menus import this, so it must not need the engine."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """What speaks against requests before their trial."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The model only times the memory that a new checkpoint writes. It has no time for
 checkpoint, for stopping the VM, or for restoring it.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.requests.checks.vms.automatic_checkpoints import is_saved_before_apply

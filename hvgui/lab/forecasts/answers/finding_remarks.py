@@ -1,7 +1,5 @@
 """The warnings and findings that a forecast has to tell, because the simulation runs as if they weren't there."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from itertools import takewhile
 

@@ -1,7 +1,5 @@
 """Describes a forecast in the future tense: what will happen, how long it takes, and who notices."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

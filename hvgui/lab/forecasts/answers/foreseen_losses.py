@@ -1,7 +1,5 @@
 """What the records alone tell of the losses of requests: quorum, nodes and connections. It needs no trial."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

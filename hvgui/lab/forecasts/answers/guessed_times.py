@@ -1,7 +1,5 @@
 """Widens a forecast's times by the error of the model, and by what isn't known about the speed of a real cluster."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

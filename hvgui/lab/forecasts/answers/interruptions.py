@@ -1,7 +1,5 @@
 """What the clients of a VM lose through a stop that was asked for, but isn't the job's purpose."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """What the warnings of a job's checks mean for its color."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The warnings on a draft that leaves out some of what was selected. The rest works, so they aren't refusals."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

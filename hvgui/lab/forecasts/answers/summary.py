@@ -1,7 +1,5 @@
 """Turns the runs of one request into its `Forecast`: the ranges of its figures, its sentence and its warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """Gives a copy of the simulation the conditions of an experiment."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.engine import run

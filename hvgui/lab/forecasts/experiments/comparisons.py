@@ -1,7 +1,5 @@
 """Compares the same events on every release of Windows Server, or with and without SLAT or integration services."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

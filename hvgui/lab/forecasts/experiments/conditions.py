@@ -1,7 +1,5 @@
 """What the experiments on all jobs share. Each kind has its own conditions, route, trial and forecast."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Callable
 from typing import Any, Protocol

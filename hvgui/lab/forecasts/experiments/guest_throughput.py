@@ -1,7 +1,5 @@
 """Works out what the links and the storage deliver to one guest, for the comparison of its drivers."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Tries on copies of the lab what would spare a migration's clients: another type, network, transport or hour."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

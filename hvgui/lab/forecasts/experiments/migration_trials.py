@@ -3,8 +3,6 @@
 All runs of an experiment begin with the same saved state, so that they can be compared although the clock runs on.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Returns the same cluster with a VM's disks in another type of storage, to compare migration times."""
 
-from __future__ import annotations
-
 import enum
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 The trials are in `writing_trials.py`. They make the same request as Use in this lab, so both agree.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

@@ -3,8 +3,6 @@
 Every run has all VMs, because those of all nodes share the storage.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 

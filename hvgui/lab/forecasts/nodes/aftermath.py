@@ -1,7 +1,5 @@
 """What becomes of the VMs when a node fails or leaves: where they run afterward, and the brief that says so."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

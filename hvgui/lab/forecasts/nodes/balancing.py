@@ -4,8 +4,6 @@ The planner chooses among thousands of moves by a quick estimate, which takes a 
 The times that users read come from trying the plan on a copy of the simulation, as every other forecast does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace

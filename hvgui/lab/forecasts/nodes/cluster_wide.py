@@ -4,8 +4,6 @@ These begin no single task whose end could be awaited. `forecast.py` runs a copy
 the result from that copy and puts it into words.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """Forecasts the drain of nodes: how long it takes, which VMs move, and which are left behind."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Keeps the moments at which a job's files take the most space, such as while both copies of a disk exist."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 Memory is left to its margin, which knows the whole week.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 

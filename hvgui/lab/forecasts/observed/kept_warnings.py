@@ -1,7 +1,5 @@
 """Lets a check's warning on a margin outlast its job, where neither a margin nor Health would say the same."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

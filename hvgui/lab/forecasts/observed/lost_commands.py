@@ -1,7 +1,5 @@
 """Asks the checks of a start and of a checkpoint again after a job, to find the VMs that can no longer do that."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Observes the cluster that a job leaves behind, and later tells which of those warnings are cured."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache, cached_property
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Warns of work that was running before a job, and that only fails with it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Forecasts the next node of the VMs on nodes that are draining, isolated or down."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Forecasts when each running job will end, by running a copy of the simulation ahead."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Forecasts the milestones of what is in progress: when drains end, nodes join and failed VMs run again."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

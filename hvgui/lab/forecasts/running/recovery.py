@@ -1,7 +1,5 @@
 """Runs a copy of the simulation until the VMs of an outage run again, for the dashed part of its chart."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 

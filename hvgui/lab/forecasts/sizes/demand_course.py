@@ -1,7 +1,5 @@
 """The memory demand that a guest's load curve gives over a span of time, without running the simulation."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Says what more memory, more drives or a larger volume will bring, and how long a rebalance will take."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster

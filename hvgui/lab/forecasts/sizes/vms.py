@@ -1,7 +1,5 @@
 """Forecasts how a request changes the memory of VMs, and what a request on snapshots writes and frees."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

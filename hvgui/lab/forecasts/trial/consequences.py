@@ -1,7 +1,5 @@
 """Assesses a simulation that has run ahead: what has become worse, and how long VMs were interrupted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import numpy as np

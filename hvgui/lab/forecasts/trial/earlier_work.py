@@ -1,7 +1,5 @@
 """Finds the two clusters that Afterward compares: with a job and without it, once all earlier work is done too."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from itertools import count
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds the harm of a job in a copy of the simulation, which it runs on for the minutes after the job."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What only the trial can say of VMs that leave a node or return to it: those that don't, and what wasn't read."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

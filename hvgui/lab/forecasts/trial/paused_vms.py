@@ -1,7 +1,5 @@
 """Tries whether the VMs that a lack of space has paused keep running, once a job has made room for them."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence

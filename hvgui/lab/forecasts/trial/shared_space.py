@@ -1,7 +1,5 @@
 """Gives a job's warnings on space the figures of the whole job, which the check of one request can't see."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds out during the trial of a job how long other VMs wait behind the disk files that it writes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Judges the partners of all VMs that a job interrupts in its trial, which are more than each check can know of."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Iterable, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 That is only done once the trial has found trouble, so a harmless job costs nothing more.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace

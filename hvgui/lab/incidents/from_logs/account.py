@@ -1,7 +1,5 @@
 """Reconstructs incidents from excerpts of the nodes' Windows event logs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Turns each group of failures in the logs into the `IncidentAccount` that the window and reports show."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Lists every entry as an event of the account, with its level and the objects that it's about."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Corrects the times of entries where a measured clock offset isn't enough: the clock was set, or never measured."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Finds the times in which no node was in the cluster. Each of those absences may look harmless by itself."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Tracks which times of which logs were read. Only for those times does the lack of an event mean anything."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence

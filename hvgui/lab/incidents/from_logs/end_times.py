@@ -1,7 +1,5 @@
 """Decides when an incident in the logs was over, and whether any event shows that."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.incident import OF_ROLES, IncidentKind, IncidentPartKind, SpanState, VmRecovery, WorkEnding
 from hvgui.lab.incidents.from_logs.entries import SECOND_MS
 from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning

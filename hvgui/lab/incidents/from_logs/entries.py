@@ -1,7 +1,5 @@
 """An event with its node, its meaning, and its time on the clock that all nodes' events are put on."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """The events that hvgui knows, by provider, number and count of fields. One number can have several schemas."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Makes lines of evidence of entries. What several nodes logged, or one node for many VMs, becomes one line."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Mapping
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What is found in the logs, before it's gathered into incidents. Moments are on the clock of the entries."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable

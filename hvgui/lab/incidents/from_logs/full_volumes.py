@@ -1,7 +1,5 @@
 """Finds the volumes that ran full. Windows only logs that for each VM that it pauses, with a path."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """Decides which failures are one incident, and which of them comes first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.results.incident import IncidentKind, IncidentPartKind, Symptom

@@ -1,7 +1,5 @@
 """Keeps the interruptions of VMs that haven't ended, and decides what can be said about their length."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry

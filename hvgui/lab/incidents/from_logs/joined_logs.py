@@ -1,7 +1,5 @@
 """Joins excerpts that may overlap, repeat and come in any order into one list of entries on one clock."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from itertools import chain

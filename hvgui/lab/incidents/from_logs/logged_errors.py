@@ -1,7 +1,5 @@
 """Collects what the errors around one failure say about its cause. The failure's own event mostly names none."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """Decides which nodes the cluster lost. Event 1135 alone doesn't tell: a node that is cut off names all the others."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

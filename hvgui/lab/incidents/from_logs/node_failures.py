@@ -1,7 +1,5 @@
 """Joins what the others saw of a node with what its own log says: why it was gone, and until when."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

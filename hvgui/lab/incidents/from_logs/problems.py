@@ -1,7 +1,5 @@
 """Finds what failed while the VMs kept running: migrations, merges, names, and a node's direct access to a volume."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Reads how long a quarantine was to last. The events have its end as a text, in the node's local time."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime, tzinfo
 

@@ -1,7 +1,5 @@
 """Reads from a node's own log when Windows ended and started, and how it ended."""
 
-from __future__ import annotations
-
 import struct
 from bisect import bisect_left
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Follows the roles that aren't VMs, such as a file server or the cluster's own name."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

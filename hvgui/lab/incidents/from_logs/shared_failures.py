@@ -1,7 +1,5 @@
 """Finds failures of volumes, networks and the witness. Their events also follow when a node leaves, as mere effects."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
 from hvgui.cluster.values.error_table import CSV_AUTO_PAUSE
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between

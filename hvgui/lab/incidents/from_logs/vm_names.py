@@ -1,7 +1,5 @@
 """Finds the VM that an event is about. Hyper-V logs its ID, but the cluster only the name of a role."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

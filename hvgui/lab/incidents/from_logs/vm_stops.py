@@ -1,7 +1,5 @@
 """Keeps the VMs that were turned off, shut down, saved or reset outside any failure. No event says who asked."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.incident import IncidentPartKind, SpanState, Symptom
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedState, LoggedVm

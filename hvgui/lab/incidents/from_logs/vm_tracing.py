@@ -4,8 +4,6 @@ A VM on a node that crashes logs no stop. That it was interrupted is known from 
 from where it was last seen. A stop outside any failure is only a change, because no event says who asked for it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 

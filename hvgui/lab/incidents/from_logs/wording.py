@@ -1,7 +1,5 @@
 """Says in a sentence what one of Windows' events tells, with the meaning of its error code."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """The incidents of a followed cluster or a recording. Both get the same changes of state, and so the same result."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace

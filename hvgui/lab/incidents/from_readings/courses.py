@@ -1,7 +1,5 @@
 """What the readings have shown of a node, a volume or a VM while it wasn't simply up. Nothing here is judged yet."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import NamedTuple
 

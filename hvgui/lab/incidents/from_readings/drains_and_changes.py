@@ -1,7 +1,5 @@
 """Makes incidents of what isn't a failure: drains, and changes of the configuration."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from hvgui.cluster.records.vms import VirtualMachine

@@ -1,7 +1,5 @@
 """Finds the times that the readings don't cover, and how far Windows' logs make up for that."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ The two may gather failures differently. So each part and each VM is matched by 
 logged incident goes with its first match.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 Where they differ, the readings win. The logs add the cause, and whatever happened while the cluster didn't answer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace

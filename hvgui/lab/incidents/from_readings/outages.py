@@ -1,7 +1,5 @@
 """Groups the courses that belong together into outages. The restart of an emptied node is maintenance instead."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

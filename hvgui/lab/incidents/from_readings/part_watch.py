@@ -1,7 +1,5 @@
 """Follows nodes, volumes and the witness from reading to reading, and notes when each was out of service."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, WorkEnding
 from hvgui.cluster.values.units import NANOSECONDS

@@ -1,7 +1,5 @@
 """Names the shutdowns that hvgui has carried out itself. Neither a reading nor an event says who asked for one."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import NamedTuple

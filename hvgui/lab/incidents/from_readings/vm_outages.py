@@ -1,7 +1,5 @@
 """Judges the course of a VM: whether it was interrupted, for how long, and what became of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Lists the VMs that were stopped outside any failure, unless Windows' logs already have that stop."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.records.vms import VmState

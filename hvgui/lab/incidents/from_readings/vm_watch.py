@@ -1,7 +1,5 @@
 """Follows the VMs from reading to reading, and notes when each didn't run or couldn't be read."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from hvgui.cluster.records.vms import VmState

@@ -1,7 +1,5 @@
 """Processes the changes of state one by one, so that the work for a reading doesn't grow with the recording."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.state_changes import (

@@ -3,8 +3,6 @@
 A lack of memory or space isn't passed on. The reading has both figures, and each job checks them for its own VM.
 """
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Finds the jobs that have worked as steps of hvgui. No reading tells that of an export or a change of disks."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Finds the migrations, starts, merges, checkpoints and logons that have failed, and haven't succeeded since."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta

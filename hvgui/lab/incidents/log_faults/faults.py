@@ -4,8 +4,6 @@ A known error without a later success is a fault of what it names, and `vm_error
 Other failures of the last day that aren't over make one warning. The rest is information.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Finds the newest error of each object that no warning stands for. Jobs on it quote that, instead of passing."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Finds the errors that are about a node: its failures, its storage and its rights."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """What the searches for faults share: the account, its cluster, and which events have been dealt with."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from functools import cached_property

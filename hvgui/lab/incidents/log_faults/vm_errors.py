@@ -5,8 +5,6 @@ jobs that haven't worked since. Any other error is a remark for a day.
 Only levels, IDs and codes decide, so the language of a log doesn't matter.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 The numbers are Windows' event IDs. `from_logs/event_schemas.py` says what each of them means.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from hvgui.cluster.cluster import Cluster

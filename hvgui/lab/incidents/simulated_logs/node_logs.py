@@ -1,7 +1,5 @@
 """Keeps the logs of simulated nodes. Like Windows' own, they are circular."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from itertools import islice

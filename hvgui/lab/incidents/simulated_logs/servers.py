@@ -1,7 +1,5 @@
 """What Windows logs about its own end and start. After an unclean end, it can only do so at the next start."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from datetime import UTC, datetime

@@ -3,8 +3,6 @@
 The numbers are Windows' event IDs. `from_logs/event_schemas.py` says what each of them means.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.records.windows_events import EventProvider

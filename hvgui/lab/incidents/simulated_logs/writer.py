@@ -1,7 +1,5 @@
 """Writes Windows' logs for a simulation. It only watches, so the simulation's results are the same without it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Decides what a night notifies of: a node that is late, a window that will be missed, and VMs that are down."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.past_nights import NightStep

@@ -1,7 +1,5 @@
 """Finds the VMs that stop running during a night, for whatever reason, and when they run again."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

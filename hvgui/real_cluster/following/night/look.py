@@ -1,7 +1,5 @@
 """A night together with the newest readings of its cluster, and the questions that all its rules ask of them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

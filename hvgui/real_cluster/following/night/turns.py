@@ -1,7 +1,5 @@
 """Advances the turn of each node by what a poll shows. It doesn't matter who drains, restarts or resumes the node."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import BadState, Topic

@@ -1,7 +1,5 @@
 """Keeps the night of a followed cluster: takes each poll to its rules, and records what has changed."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterable, Sequence
 

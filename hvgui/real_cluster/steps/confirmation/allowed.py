@@ -1,7 +1,5 @@
 """Which requests may be carried out on a real cluster, and in which state of it. All others stay runbooks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, takewhile
 

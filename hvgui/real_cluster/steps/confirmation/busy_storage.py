@@ -1,7 +1,5 @@
 """What the present reading says about the storage that a step is going to write to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from statistics import median
 

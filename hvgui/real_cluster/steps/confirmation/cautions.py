@@ -1,7 +1,5 @@
 """Warnings about a step that passes its own checks, shared by its dialog and its confirmation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Warns before a copy that hvgui has made joins a network. No reading shows that its guest is a twin of another."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from concurrent.futures import CancelledError
 

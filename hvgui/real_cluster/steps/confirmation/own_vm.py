@@ -3,8 +3,6 @@
 What would end hvgui's own script halfway is refused. What only cuts the administrator off gets a warning.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Collection, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Has those obstacles to steps read again that pass by themselves, and whose end no poll shows."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.gaps import UpdateRun
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession

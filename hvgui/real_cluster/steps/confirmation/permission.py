@@ -1,7 +1,5 @@
 """What the user has allowed hvgui to do to a followed cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

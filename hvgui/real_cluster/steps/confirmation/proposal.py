@@ -1,7 +1,5 @@
 """Prepares a step for its confirmation: the forecast, the cluster afterward, the way back, and the runbook's step."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """A request means what the user saw. This compares a VM as its dialog has read it with the VM as it is now."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Tells the warnings about a step's VM from those about other nodes, which are no reason to leave that VM off."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Turn off for a VM whose guest is still shutting down: when it's offered, and how it's rehearsed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 
 from hvgui.cluster.cluster import Cluster

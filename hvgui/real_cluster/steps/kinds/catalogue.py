@@ -1,7 +1,5 @@
 """All kinds of real steps. A request that has none stays a runbook."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The real step that copies a VM: an export into a new folder, an import, and the removal of that folder."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The real step that creates a VM, and what a VM lacks if that has stopped halfway."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

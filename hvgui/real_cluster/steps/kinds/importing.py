@@ -1,7 +1,5 @@
 """The real step that imports an export with a new ID, and what it shares with the other steps that bring a VM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec

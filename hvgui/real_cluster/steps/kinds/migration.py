@@ -1,7 +1,5 @@
 """The real steps that live migrate a VM, and cancel that."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The real steps that move the files of a VM, cancel that, and let its role know where they are."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Why a request that has a row, and that a lab accepts, still isn't sent to a real VM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The sentences with which a confirmation warns of a step on a VM. What it changes is in `steps/difference`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Finds the commands in a step's script that change or lose something. Names and comments never count."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """The table of what hvgui does to a real VM's state and settings. A request without a row stays a runbook."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind
 from hvgui.exchange.runbook.steps.role_refresh import REFRESH

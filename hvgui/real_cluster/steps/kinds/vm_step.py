@@ -3,8 +3,6 @@
 It sends the request's own script and guards, and is done when a reading shows the facts that its rehearsal changed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime

@@ -1,7 +1,5 @@
 """What a patch night adds to the gate's checks of a drain or a resume, and the conditions that it shows for a drain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.gaps import UpdateRun

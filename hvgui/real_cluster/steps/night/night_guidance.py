@@ -1,7 +1,5 @@
 """What to do next in a patch night: one instruction, its conditions, and the step that may be confirmed."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.records.nodes import DrainState, NodeState

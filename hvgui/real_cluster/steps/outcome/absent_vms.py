@@ -3,8 +3,6 @@
 The latest reading says that. The journal only adds what other steps are about to do, and which VMs they have left off.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@ First comes what happened to its nodes or storage, then what its repeated checks
 likely. An outage or a refusal is enough to explain it, so the guess is then dropped.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Decides when the failure of a step is fixed. Until then, or until it's dismissed, the window keeps showing it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.records.vms import VmState

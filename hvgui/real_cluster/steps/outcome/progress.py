@@ -4,8 +4,6 @@ Those jobs name neither their file nor their VM. So one only counts as a step's 
 right kind and node, and began after the step was sent. Only the job of a storage migration names its VM.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Repeats the checks of a failed step's request, and keeps the problems that can explain the failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

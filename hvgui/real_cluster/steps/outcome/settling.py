@@ -1,7 +1,5 @@
 """Decides how a step has ended, from what its script has said and from the readings since."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, RealStepKind, ScriptEnd, SentStep, StepCause

@@ -1,7 +1,5 @@
 """The list of who has carried out what, and when: as sentences, and as a table for a file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec

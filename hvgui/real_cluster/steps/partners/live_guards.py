@@ -1,7 +1,5 @@
 """Gives the scripts of a proposal what only a followed cluster knows: who is up, and how long a guest needs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec.structs import replace

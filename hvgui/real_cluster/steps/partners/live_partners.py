@@ -1,7 +1,5 @@
 """Applies the rule on partners to a followed cluster. Its polls and steps know more of who is up than a rehearsal."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 

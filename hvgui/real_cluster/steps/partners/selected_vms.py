@@ -1,7 +1,5 @@
 """What a restart owes to selected VMs and partners that aren't up: they come first, are waited for, or are named."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

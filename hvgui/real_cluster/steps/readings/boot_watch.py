@@ -4,8 +4,6 @@ A real VM is Running as soon as it has power, and Linux answers the heartbeat fr
 runs, has run for as long as a guest needs, and has a heartbeat if any poll has shown one.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import NamedTuple

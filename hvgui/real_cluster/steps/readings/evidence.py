@@ -1,7 +1,5 @@
 """What a reading says about a step: whether its goal is reached, is being worked on, or isn't."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Collection
 from functools import cached_property

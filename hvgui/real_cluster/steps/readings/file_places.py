@@ -3,8 +3,6 @@
 A file counts as moved if it's anywhere below its new folder, because Hyper-V adds subfolders that a lab doesn't have.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -4,8 +4,6 @@ Every field of the VM's record is compared, unless it changes by itself, or the 
 it. So a field that is added to the record counts without a word here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Notes what happens to the nodes and the storage of a step while it runs. That explains a failure before any check."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Finds out how long a step has written its disks, and whether it had the storage to itself."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The facts of a VM by which steps are judged. The same functions read them from a rehearsal and from a reading."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """The answer above the test's list, once the test has ended."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.brief import NO_SUBJECT, OWN_WORDS, Brief, Figure, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import format_seconds

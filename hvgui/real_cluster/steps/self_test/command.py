@@ -1,7 +1,5 @@
 """The test in a console, for packaging/check_hyper_v.py: it looks, asks, runs the test, and writes the report."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import signal

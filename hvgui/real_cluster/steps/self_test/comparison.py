@@ -1,7 +1,5 @@
 """Compares what Hyper-V says about a VM with its rehearsal and with hvgui's reading. No value has a name or a path."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import PureWindowsPath
 from typing import Any, NamedTuple

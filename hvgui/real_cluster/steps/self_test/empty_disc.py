@@ -1,7 +1,5 @@
 """An ISO 9660 image without files, for the test's DVD drive. Hyper-V refuses a file that isn't an image."""
 
-from __future__ import annotations
-
 import struct
 
 _SECTOR_BYTES = 2048

@@ -1,7 +1,5 @@
 """This computer as the window has it: hvgui's own watcher, collector and gate. Only the test's VMs get steps."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

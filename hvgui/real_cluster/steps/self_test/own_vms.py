@@ -1,7 +1,5 @@
 """The test's folder and VMs. It runs own_vms.ps1, which asks Hyper-V directly and not through hvgui's readings."""
 
-from __future__ import annotations
-
 import re
 import secrets
 import subprocess

@@ -1,7 +1,5 @@
 """What the tests of this computer have shown about each kind of step. A step that went differently is off there."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable
 from pathlib import Path
@@ -9,13 +7,13 @@ from pathlib import Path
 import msgspec
 import platformdirs
 
-from hvgui import __version__
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind, StepGoal
 from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.version import __version__
 
 
 class PastResult(msgspec.Struct, frozen=True):

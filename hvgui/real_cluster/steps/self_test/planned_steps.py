@@ -1,7 +1,5 @@
 """The steps that the test tries, in their order. Each kind of step that a host without a cluster has is here."""
 
-from __future__ import annotations
-
 import enum
 import uuid
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Where the test may run: in a plain folder, on a computer that has no cluster, and has rights and room to spare."""
 
-from __future__ import annotations
-
 import re
 import tempfile
 from pathlib import Path

@@ -1,17 +1,15 @@
 """The results of the test: for its window, and as a report without names."""
 
-from __future__ import annotations
-
 import enum
 import json
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from hvgui import __version__
 from hvgui.exchange.inventory.own_rights import is_elevated
 from hvgui.real_cluster.steps.self_test.comparison import Difference, Values
 from hvgui.real_cluster.steps.self_test.own_vms import Computer
 from hvgui.real_cluster.steps.self_test.planned_steps import COURSE, SelfTestStep
+from hvgui.version import __version__
 
 CANCELED = "interrupted"
 """The code with which the user has stopped a test."""

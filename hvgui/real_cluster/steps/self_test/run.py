@@ -1,7 +1,5 @@
 """One test from its beginning to its end: it creates the VM, tries each step, and removes everything again."""
 
-from __future__ import annotations
-
 import logging
 import tempfile
 import time

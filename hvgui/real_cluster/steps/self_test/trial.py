@@ -1,7 +1,5 @@
 """Tries the planned steps one by one: rehearses each, carries it out, and asks Hyper-V what has become of it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import NamedTuple

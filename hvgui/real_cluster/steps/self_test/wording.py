@@ -1,7 +1,5 @@
 """Phrases for the facts of `comparison.py`, as the test's list shows them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A sequence of storage migrations. It takes hours and stops no VM, so it waits out what would end other sequences."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VmState

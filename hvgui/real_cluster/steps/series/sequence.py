@@ -7,8 +7,6 @@ If a hiccup makes a script for that VM refuse, nothing was sent yet, so its step
 What is still to be sent is only kept in memory, so no later run of hvgui can go on with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Records how a sequence ends that has nothing more to send, also if an earlier run of hvgui has begun it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import partial
 

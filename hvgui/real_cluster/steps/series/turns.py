@@ -1,7 +1,5 @@
 """The queue of a sequence. The steps that follow one another on one VM are that VM's *turn*."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import takewhile
 

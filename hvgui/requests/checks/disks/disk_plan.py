@@ -4,8 +4,6 @@
 `disk_slots.py` has the rules for the locations on a VM's controllers.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

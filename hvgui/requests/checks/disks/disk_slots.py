@@ -3,8 +3,6 @@
 A `Slot` is such a location: the type of the controller, its number, and the location on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Warns of what isn't known about base images: where a move leaves them, and those that weren't read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster, remembered_until

@@ -4,8 +4,6 @@ The "lower" files are those of the deleted checkpoint, and the "upper" ones are 
 Each upper file is merged into its lower one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator
 

@@ -1,7 +1,5 @@
 """Keeps requests from deleting, moving or rewriting a disk file that another VM needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster, remembered_until

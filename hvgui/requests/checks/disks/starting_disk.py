@@ -1,7 +1,5 @@
 """The file that a new VM starts from: a detached disk that it takes, or an image that its own disk builds on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 `setting_problems` and `state_problems` are the entry points. `memory_warnings.py` has the warnings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What a forecast on a VM's memory only assumes, so that it can't promise that the VM will have enough."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input, Source

@@ -3,8 +3,6 @@
 A VM's old memory file counts as free, and VMs that start together add up. A size that is only assumed refuses nothing.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 

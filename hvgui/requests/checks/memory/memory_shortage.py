@@ -1,7 +1,5 @@
 """The one rule on whether a VM's own memory limit is below its peak demand, with its words and its fix."""
 
-from __future__ import annotations
-
 import dataclasses
 import math
 

@@ -1,7 +1,5 @@
 """The memory settings that Hyper-V accepts, but that don't do what one expects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ Microsoft documents a refusal for too many processors, and that Dynamic Memory h
 memory may still fit in parts, and NUMA nodes that weren't read are only estimated, so those cases only warn.
 """
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine

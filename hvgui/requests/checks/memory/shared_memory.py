@@ -3,8 +3,6 @@
 The guests' curves are added as in `weekly_course.py`. A demand that is only a guess counts with the VM's minimum.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Warnings that a job only has enough memory if balloons stop waiting. The lab lets them, but Hyper-V may not."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

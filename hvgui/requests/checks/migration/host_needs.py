@@ -4,8 +4,6 @@ That is its other files, the certificates of its virtual TPM, its virtual SANs, 
 replace. Only VMs that were read from a real cluster have most of these.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 
 from hvgui.cluster.cluster import Cluster

@@ -4,8 +4,6 @@ VMs get GPUs whole (Discrete Device Assignment) or in parts (GPU partitions), ne
 are entered for a node of the cluster, every node is assumed to have enough.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 import msgspec

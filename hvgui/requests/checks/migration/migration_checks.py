@@ -4,8 +4,6 @@ Each `_problems` function checks one aspect, and `running_move_problems` combine
 choice of the network is in `migration_networks.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

@@ -3,8 +3,6 @@
 `migration_network` makes the choice, and `network_problems` is the check.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster, remembered

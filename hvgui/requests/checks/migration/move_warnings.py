@@ -3,8 +3,6 @@
 Each function takes several VMs or nodes, so that it serves a single migration, a drain and a patch night alike.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Warns of live migrations on a route where the last moves of several VMs were slow or failed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Codes and texts for why a running VM can't leave its node. `drain_checks.py` decides which one applies."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Mapping, Sequence
 

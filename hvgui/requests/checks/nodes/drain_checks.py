@@ -4,8 +4,6 @@ The answer for one VM is a `Stay` (`drain_blockers.py`). A VM is *bound* to its 
 however much memory were free there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from hvgui.cluster.cluster import Cluster

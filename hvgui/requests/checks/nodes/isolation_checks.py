@@ -1,7 +1,5 @@
 """What the cluster loses if a failure cuts nodes off from each other, or from the witness."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster

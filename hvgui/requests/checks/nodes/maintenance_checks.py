@@ -1,7 +1,5 @@
 """Checks of rolling maintenance: which nodes can be away together, and which VMs their turn would interrupt."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from hvgui.cluster.cluster import Cluster

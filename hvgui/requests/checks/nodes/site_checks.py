@@ -1,7 +1,5 @@
 """Checks of the names of sites and racks, and of whether a release has them."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.requests.core.problems import Problem
 

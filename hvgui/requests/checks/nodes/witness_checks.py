@@ -1,7 +1,5 @@
 """Checks for a file share witness inside the cluster, which is lost with one of its nodes or VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Checks the folder of new files: one that was entered, and one that nobody knows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Checks for the folders of a VM that are apart from its disks: what it can't do without them, and who loses them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Checks of a Storage Spaces Direct pool: whether a node may be taken out, and which volumes go offline without it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from math import inf
 from typing import NamedTuple

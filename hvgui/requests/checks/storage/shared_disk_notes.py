@@ -1,7 +1,5 @@
 """The note that a shared disk is redirected. Whether a guest starves from that is up to the job's trial."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster

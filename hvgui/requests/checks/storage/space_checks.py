@@ -1,7 +1,5 @@
 """Checks that what a request writes fits its place. Space that wasn't read neither passes nor refuses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Checks of storage: free space for growing disks, and which VMs would lose their disks in a failure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Rates volumes as the place for new files, by the limits of Health, and puts the best one first."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 

@@ -3,8 +3,6 @@
 The rule itself is in `cluster/rules/vms/automatic_checkpoints.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Checks an import or a copy, beyond what `new_vm_checks.py` asks of every new VM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace

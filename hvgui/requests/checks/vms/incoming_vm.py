@@ -4,8 +4,6 @@ A *twin* is a copy whose guest wasn't generalized, and so has the computer name,
 The copy of a domain controller is always one, because Sysprep doesn't support those.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ faster: it runs the checks that VMs of the same kind have in common only once, a
 name, its ID, its files, MAC addresses and space).
 """
 
-from __future__ import annotations
-
 import uuid
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator

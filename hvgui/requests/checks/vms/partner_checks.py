@@ -1,7 +1,5 @@
 """Warns when requests interrupt the last of some partners that is up. That never refuses them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """What the return of a VM to a checkpoint does to backups and other computers. The lab simulates none of that."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.snapshots import CheckpointPurpose, checkpoints_below, shown

@@ -1,7 +1,5 @@
 """Checks whether a VM can start on its node, which VMs start before it, and how many more like it fit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 

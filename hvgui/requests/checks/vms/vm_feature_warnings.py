@@ -5,8 +5,6 @@ a drain and a patch night alike. `tests/requests/checks/vms/test_vm_feature_warn
 and requests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

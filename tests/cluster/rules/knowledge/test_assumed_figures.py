@@ -1,7 +1,5 @@
 """Which figures rest on a stand-in, and the comparison of the two worlds itself."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Only the rules on what is known read its record. Everything else asks `source_of`."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

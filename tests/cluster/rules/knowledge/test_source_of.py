@@ -1,7 +1,5 @@
 """`source_of` says of any fact of any object how it's known."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Which guests count for a link, and when they overload it."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A path of a node is on the drive with the longest root."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """When a volume of a pool is online, what else may fail, how far its repair is, and the reasons in words."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any
 

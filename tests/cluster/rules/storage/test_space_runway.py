@@ -1,7 +1,5 @@
 """How long the space lasts: by hand, in the engine, and in every place that tells it."""
 
-from __future__ import annotations
-
 import json
 import math
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Storage records: how nodes access volumes and LUNs, where VMs have disks, and what guests have written."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """A guest's operating system is recognized by the names that files and users give it."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

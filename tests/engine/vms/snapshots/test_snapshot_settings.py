@@ -1,7 +1,5 @@
 """Applying a snapshot restores every setting and keeps what was added. Also covers the phases of taking one first."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

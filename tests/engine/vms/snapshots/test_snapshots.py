@@ -3,8 +3,6 @@
 Nothing is lost, and every byte is counted.
 """
 
-from __future__ import annotations
-
 import math
 
 import pytest

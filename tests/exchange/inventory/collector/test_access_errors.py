@@ -1,7 +1,5 @@
 """If a way into the cluster is closed, the collector reads what it can, and one message says what to do."""
 
-from __future__ import annotations
-
 import getpass
 import json
 from collections import Counter

@@ -1,7 +1,5 @@
 """Running the collector from hvgui, with a mock for PowerShell: the user sees its progress and errors."""
 
-from __future__ import annotations
-
 import stat
 import sys
 from pathlib import Path

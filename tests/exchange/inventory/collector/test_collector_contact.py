@@ -1,7 +1,5 @@
 """The collector at its first contact: beside PowerCLI, from another DNS domain, and with errors in any language."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

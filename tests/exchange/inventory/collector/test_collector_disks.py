@@ -1,7 +1,5 @@
 """The collector adds up the free space of a cluster disk, unless a partition doesn't tell it."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Any text in any field survives the collector's own JSON writer."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

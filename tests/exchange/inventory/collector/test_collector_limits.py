@@ -1,7 +1,5 @@
 """The collector in PowerShell gives up what doesn't end, and says what it hasn't read."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The collector measures a cluster whose load is known, on a German Windows, and each part may fail alone."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """The collector on one host: when it has no cluster, how it's reached, and why it never looks empty."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The collector for a followed cluster: its parts, single VMs, and how many remote operations they take."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The collector script is checked statically, and is also run where PowerShell is installed."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """When a script can't start, one command without a file finds every obstacle, in any language of Windows."""
 
-from __future__ import annotations
-
 import ctypes
 import subprocess
 import sys

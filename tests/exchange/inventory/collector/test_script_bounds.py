@@ -1,7 +1,5 @@
 """Whatever could keep a node busy in the collector and the watcher has a known bound, by their syntax trees."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterator

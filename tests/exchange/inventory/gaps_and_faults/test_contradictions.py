@@ -1,7 +1,5 @@
 """Whatever the import mends is a fault with its own finding, a doubt on some questions, or harmless."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import json

@@ -1,7 +1,5 @@
 """What each default of the import decides: it never refuses a request, and never lets a check pass."""
 
-from __future__ import annotations
-
 import enum
 import re
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """What an inventory doesn't tell is a gap, on the questions that depend on it, until it is entered in the lab."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What a property's absence means is in its row, and the import records that for exactly the objects that lack it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What an import finds stays true in the lab: after time has passed, in its file, and in an inventory of it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

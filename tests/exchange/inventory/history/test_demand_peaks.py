@@ -1,7 +1,5 @@
 """The collected peak of a guest's demand counts as a reading, unless it's only an upper bound."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

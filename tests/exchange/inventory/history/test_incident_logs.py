@@ -1,7 +1,5 @@
 """An inventory's excerpts of Windows' logs: they never cover more time than was read, and can be anonymized."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

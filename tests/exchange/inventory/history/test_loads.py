@@ -1,7 +1,5 @@
 """The loads and the host reserve of an imported cluster, and where each comes from."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

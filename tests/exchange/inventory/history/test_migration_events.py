@@ -1,7 +1,5 @@
 """Calibration and past patch nights take the same live migrations from the event logs."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from pathlib import Path
 

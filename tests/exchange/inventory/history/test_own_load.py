@@ -1,7 +1,5 @@
 """What a host computes beyond its measured VMs stays its own load."""
 
-from __future__ import annotations
-
 from datetime import date
 
 import pytest

@@ -1,7 +1,5 @@
 """Patch nights in the event logs: their steps, and a sentence for everything odd or missing."""
 
-from __future__ import annotations
-
 import json
 import random
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Affinity rules and start order of a real cluster: read, written, and kept when the cluster is read again."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

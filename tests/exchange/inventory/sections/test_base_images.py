@@ -1,7 +1,5 @@
 """An inventory's base images become one record each, and are written back."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

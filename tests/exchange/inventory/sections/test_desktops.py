@@ -1,7 +1,5 @@
 """Windows 10 and 11 aren't servers: their VM versions, their free memory, and their automatic checkpoints."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

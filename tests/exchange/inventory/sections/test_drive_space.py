@@ -1,7 +1,5 @@
 """The drives of nodes and the space of shares are read, written back, and stay apart from volumes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Quorum, heartbeat and failover settings in inventories, as hvgui writes them and as the cmdlets return them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

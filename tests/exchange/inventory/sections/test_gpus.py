@@ -1,7 +1,5 @@
 """GPUs and other devices of nodes, as the collector finds them."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A guest that Dynamic Memory has grown far above its startup memory is a VM like any other."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Slots, controllers, nesting, guests' systems and NUMA nodes are read, written, compared and anonymized."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -2,8 +2,6 @@
 of adapters.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Storage Spaces Direct in inventories: what is kept, what is assumed, and what damage leads to."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections.abc import Callable

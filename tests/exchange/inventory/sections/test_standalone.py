@@ -1,7 +1,5 @@
 """A host without a cluster: the fact is read, kept wherever an inventory goes, and never guessed."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Hyper-V's answers on disks become findings that reach jobs. Only what it didn't answer is a gap."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """An inventory tells where a VM has its folders, and how large the files are that no checkpoint explains."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """What a runbook says about itself, and how commands are made fit to run unattended. No PowerShell is needed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

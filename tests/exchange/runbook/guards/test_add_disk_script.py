@@ -1,7 +1,5 @@
 """The script of Add disk on a cluster that differs from the lab, and when one of its commands fails."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

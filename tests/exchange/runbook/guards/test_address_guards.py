@@ -1,7 +1,5 @@
 """No change to a switch cuts a node off unannounced: the lab warns, and the script stops before the first node."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

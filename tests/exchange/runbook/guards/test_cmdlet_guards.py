@@ -1,7 +1,5 @@
 """Every cmdlet with which a script can change something has a guard, or a reason to go without one."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

@@ -4,8 +4,6 @@
 ones are in guard_lines.txt: after a deliberate change, run this file as a script, and read the difference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any

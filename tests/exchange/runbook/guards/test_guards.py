@@ -1,7 +1,5 @@
 """When the real cluster differs from the lab, a runbook stops, says why, and can be continued."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The script of an import against the mock cluster: what it checks, what it sends, and what it leaves."""
 
-from __future__ import annotations
-
 import copy
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Before a step that can't be undone, the script notices whatever the lab would have noticed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache
 

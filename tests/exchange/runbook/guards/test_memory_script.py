@@ -1,7 +1,5 @@
 """The script that changes memory, on a cluster that differs from the lab."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import GIB

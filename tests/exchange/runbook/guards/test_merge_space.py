@@ -1,7 +1,5 @@
 """The lab and a script reckon the same space for the merges that follow a deletion, in any tree of checkpoints."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A runbook checks before its first change, also before it shuts a VM down, and names what a failure leaves behind."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The preflight lists every difference from the lab at once, and changes nothing."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A step checks the free space right before it writes, on whatever storage that is."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The script of a storage migration sends nothing that could go wrong, and checks the role afterward."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import Controller

@@ -1,7 +1,5 @@
 """Every way to start or stop a VM does to its automatic checkpoint what the lab did, and loses nothing else."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A script writes each value that was entered in place of an assumed one, and no assumed value that wasn't."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A copied block reads back what it has changed, and expects nothing that the lab only assumes."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

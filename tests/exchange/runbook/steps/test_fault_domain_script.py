@@ -1,7 +1,5 @@
 """Setting a node's site or rack doesn't take it out of a place that the lab doesn't know."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.ids import NodeId

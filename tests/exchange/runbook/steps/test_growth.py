@@ -1,7 +1,5 @@
 """Steps that make something larger: they do what the lab did, never shrink, and notice what wasn't done."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The script of a storage migration leaves each file where the lab has it, and a volume's guards know all of them."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import Controller

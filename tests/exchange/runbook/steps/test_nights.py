@@ -3,8 +3,6 @@
 `tests/bench/searches/runbook_nights.py` has all releases.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

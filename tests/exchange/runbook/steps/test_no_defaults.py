@@ -1,7 +1,5 @@
 """A script relies on no default of Windows: a new VM is the one that was rehearsed, and Eject names its drive."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A script drains a node before it stops it, resumes it afterward, and never lets a drain stop a VM."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

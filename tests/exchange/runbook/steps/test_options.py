@@ -1,7 +1,5 @@
 """No option is dropped silently: each field of a request changes its commands or its manual step, or is excused."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The runbook of a maintenance plan follows each of its choices, on the mock cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Runbooks for Storage Spaces Direct, on the mock cluster: new volumes, repair speed and maintenance."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A script only restarts the next VM when the guest of the one before is up, and only stops a VM if a partner is."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

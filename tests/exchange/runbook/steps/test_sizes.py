@@ -1,7 +1,5 @@
 """Scripts and their checks have sizes in whole MB, whatever size was rehearsed."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -4,8 +4,6 @@ A test rehearses a request in a lab, and runs the runbook's script on `real`, a 
 The mock must then be like the lab. `mock_cluster.ps1` lists the quirks that a test can give it.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

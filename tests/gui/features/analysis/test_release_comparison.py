@@ -1,7 +1,5 @@
 """The bars of a comparison of releases: their values are whole sentences, and none is cut off."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot

@@ -1,7 +1,5 @@
 """Simulated overload: load balancing measures the load that the dialog calculates."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Plans that the window runs in a real session on random clusters: every step is possible."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

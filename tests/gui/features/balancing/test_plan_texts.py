@@ -1,7 +1,5 @@
 """What is said of unusual plans: moves that are left out, temporary moves, and emptied nodes."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

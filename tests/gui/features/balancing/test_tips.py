@@ -1,7 +1,5 @@
 """Recommendations and the loads of the nodes as text, and the badge that counts them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future
 

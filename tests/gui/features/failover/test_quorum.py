@@ -1,7 +1,5 @@
 """The window's text about a failing cluster: votes, heartbeats, states and consequences."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QPointF

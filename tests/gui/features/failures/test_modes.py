@@ -1,7 +1,5 @@
 """What can fail, what the selection preselects, and what Restore finds."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

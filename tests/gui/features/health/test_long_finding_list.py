@@ -1,7 +1,5 @@
 """A long list of findings still shows each kind of fault, and which findings are new."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

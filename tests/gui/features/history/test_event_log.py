@@ -1,7 +1,5 @@
 """An event's details: its cause, what to do, and links to its object and its time."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QItemSelectionModel, Qt
 from pytestqt.qtbot import QtBot

@@ -1,7 +1,5 @@
 """New tasks appear at the top, show progress, and keep their results. Events can be filtered and followed."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 

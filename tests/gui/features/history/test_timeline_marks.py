@@ -1,7 +1,5 @@
 """The parts of the timeline without a window: branches, the scale, marks merged per pixel, and labels."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """The side-by-side comparison: the client's buffer as derived from a result, and the text on each side."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The experiment of Migrate with answers that the test hands in itself, and the sentences below its sliders."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from types import SimpleNamespace
 

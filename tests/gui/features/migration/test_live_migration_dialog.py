@@ -1,7 +1,5 @@
 """The live migration dialog from the user's point of view, with a scripted session."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 

@@ -1,7 +1,5 @@
 """The text of forecasts, and how results are compared with them."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """What Drain lists as checked agrees with its answer."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The answer of Plan maintenance leaves the details to the list below it."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

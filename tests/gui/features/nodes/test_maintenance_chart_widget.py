@@ -1,7 +1,5 @@
 """The chart of a maintenance night in the window: painting, keyboard, mouse and screen readers."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QRect, Qt
 from PySide6.QtTest import QTest

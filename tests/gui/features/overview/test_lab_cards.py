@@ -1,7 +1,5 @@
 """The overview remembers earlier places of its tiles within a limit."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import QRectF
 

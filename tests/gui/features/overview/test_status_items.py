@@ -1,7 +1,5 @@
 """The overview's status line shows and counts the same findings as Health."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.assessment import Aspect

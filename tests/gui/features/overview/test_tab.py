@@ -1,7 +1,5 @@
 """The overview tab, its verdicts, and the hints on nodes while a VM is dragged. No engine runs."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt

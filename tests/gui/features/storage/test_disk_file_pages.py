@@ -1,7 +1,5 @@
 """The forms that work on disk files."""
 
-from __future__ import annotations
-
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.gui.features.storage.vhd_dialogs import EditDiskPage

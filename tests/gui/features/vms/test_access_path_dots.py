@@ -1,7 +1,5 @@
 """The dots on the arrows of an access path."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """The Checkpoints tab shows whatever tree an inventory has given."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The files of a VM's checkpoints, as the Checkpoints tab groups them."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 

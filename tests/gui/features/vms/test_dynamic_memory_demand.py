@@ -1,7 +1,5 @@
 """One click inflates the balloon in the engine wherever it can, and the plan gives a reason where it can't."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

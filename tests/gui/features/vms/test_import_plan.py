@@ -1,7 +1,5 @@
 """Names from a pattern, locations for disks, and the request that a clone's draft results in."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

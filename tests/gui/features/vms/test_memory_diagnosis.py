@@ -1,7 +1,5 @@
 """The verdict on a VM's memory is never positive while the guest is short of memory."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The title of a VM's memory graph names what would stop its growth first, but never a guess."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from msgspec.structs import replace

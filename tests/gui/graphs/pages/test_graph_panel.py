@@ -2,8 +2,6 @@
 mode.
 """
 
-from __future__ import annotations
-
 import csv
 import subprocess
 import sys

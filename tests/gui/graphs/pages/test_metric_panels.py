@@ -1,7 +1,5 @@
 """The graphs of LUNs, Cluster Shared Volumes and SANs each draw their own metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

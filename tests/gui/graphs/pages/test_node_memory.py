@@ -1,7 +1,5 @@
 """The chart of a host's memory by VM: each VM keeps its color, and leaves the legend with the node."""
 
-from __future__ import annotations
-
 import numpy as np
 from pytestqt.qtbot import QtBot
 

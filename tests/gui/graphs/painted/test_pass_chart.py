@@ -1,7 +1,5 @@
 """The data of each pass, sent and remaining, with the blackout at the end."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from pytestqt.qtbot import QtBot

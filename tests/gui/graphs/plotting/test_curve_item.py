@@ -1,7 +1,5 @@
 """A plot that only paints what has changed looks like one that is painted whole."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from numpy.typing import NDArray

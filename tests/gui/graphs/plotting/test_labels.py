@@ -1,7 +1,5 @@
 """The labels of bands and limits keep clear of the curves, of each other, and of the plot's edges. No colors mix."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

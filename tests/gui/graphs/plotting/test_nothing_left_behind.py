@@ -1,7 +1,5 @@
 """A plot paints only what has changed. What moves or vanishes must leave no trace on the screen."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

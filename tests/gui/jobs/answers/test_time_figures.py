@@ -1,7 +1,5 @@
 """The times in the answers of storage jobs have no figure that says nothing."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.jobs.answers.figures import mark_as_minimum, time_left, whole_time

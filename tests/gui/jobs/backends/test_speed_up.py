@@ -1,7 +1,5 @@
 """Which stretches of a job are sped up."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.tasks import Phase

@@ -1,7 +1,5 @@
 """What Copy result says of the settings, and what it leaves out."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from PySide6.QtGui import QImage, QPainter

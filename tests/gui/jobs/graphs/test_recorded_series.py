@@ -1,7 +1,5 @@
 """The line that a job notes itself."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries

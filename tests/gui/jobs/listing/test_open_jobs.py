@@ -1,7 +1,5 @@
 """Who owns a job, how long it's kept, and which one a page shows. The test plays the lab."""
 
-from __future__ import annotations
-
 from itertools import permutations
 from types import SimpleNamespace
 

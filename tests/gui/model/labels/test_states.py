@@ -1,7 +1,5 @@
 """The labels for the states and sizes of objects."""
 
-from __future__ import annotations
-
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.model.labels.states import part_of
 

@@ -1,7 +1,5 @@
 """The time, the size to copy and the space left on the card of a draft, each with its record."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.tasks import TaskKind, TaskState

@@ -1,7 +1,5 @@
 """What Import lists of its new VMs, each with its record."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.vms import VirtualMachine, sid_of

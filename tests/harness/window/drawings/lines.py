@@ -1,7 +1,5 @@
 """The lines of one dialog agree with each other: its card, its remarks, its list and its graphs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """What Migrate draws and lists, each with its record."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

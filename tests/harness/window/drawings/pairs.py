@@ -1,7 +1,5 @@
 """What the law of drawings compares, and what its parts share."""
 
-from __future__ import annotations
-
 from math import isclose
 from typing import NamedTuple
 

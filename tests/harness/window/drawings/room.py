@@ -1,7 +1,5 @@
 """The bars and pictures of space and memory, each with its record."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

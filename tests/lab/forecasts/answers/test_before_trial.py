@@ -1,7 +1,5 @@
 """What the records and the checks tell before any trial, and when a command asks first."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.gaps import FactGaps

@@ -1,7 +1,5 @@
 """Which warning of a check colors which job, and what a rehearsal leaves open."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm

@@ -1,7 +1,5 @@
 """The warnings of checks become remarks that hide nothing, and a result keeps the color of those that remain."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.afterward import MarginKey, StandingQuestion

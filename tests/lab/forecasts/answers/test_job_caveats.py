@@ -1,7 +1,5 @@
 """What a forecast only assumes is told beside the warnings of the checks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The runs of a request become ranges, words and a color."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import astuple, replace
 

@@ -1,7 +1,5 @@
 """Forecasts, the overview, What if, plans, the report, sizing and JSON share one assessment, and hide no problems."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """Any forecast says each of its warnings once, with a code and an object."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from random import Random

@@ -1,7 +1,5 @@
 """A live migration under invented conditions goes exactly as it does in a lab that has been given them."""
 
-from __future__ import annotations
-
 import random
 
 import numpy as np

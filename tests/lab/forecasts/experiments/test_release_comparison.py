@@ -1,7 +1,5 @@
 """The same failure on each Windows Server release gives the documented downtime."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

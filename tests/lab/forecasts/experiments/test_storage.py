@@ -1,7 +1,5 @@
 """Compares the same VM on a volume and on a dedicated LUN, with the rest of the cluster identical."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

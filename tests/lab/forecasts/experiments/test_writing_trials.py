@@ -1,7 +1,5 @@
 """A job on storage at an invented speed goes as it does in a lab that was built with that speed."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind

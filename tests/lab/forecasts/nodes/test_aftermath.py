@@ -1,7 +1,5 @@
 """The answer before a failure names everything that doesn't run afterward."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

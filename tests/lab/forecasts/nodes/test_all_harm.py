@@ -1,7 +1,5 @@
 """Taking out a node answers for all of its harm. Only the lost redundancy is its purpose, and that is a note."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

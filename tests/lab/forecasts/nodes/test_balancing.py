@@ -1,7 +1,5 @@
 """A session plans for the displayed state in the background, and answers only the newest request."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

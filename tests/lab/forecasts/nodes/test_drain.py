@@ -1,7 +1,5 @@
 """Drain forecasts match the real drain: duration, destinations, and VMs that can't move."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

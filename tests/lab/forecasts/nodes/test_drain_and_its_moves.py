@@ -1,7 +1,5 @@
 """A drain is never green if the one move that it needs isn't."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Each VM that a drain leaves behind has a reason of its own, and a balancing plan says what it costs or doubts."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 from hvgui.cluster.results.rating import Rating

@@ -1,7 +1,5 @@
 """What a finding was before a job, when the job's warning on it is cured, and which findings are a job's purpose."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.rules.health.catalogue import is_lost_redundancy

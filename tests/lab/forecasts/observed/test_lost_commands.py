@@ -1,7 +1,5 @@
 """A job answers for each command that it takes from VMs, except on a node that it takes out."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.nodes import NodeState

@@ -1,7 +1,5 @@
 """The forecast of a job's end is the moment at which it really ends, with the start that completes it."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import NANOSECONDS

@@ -1,7 +1,5 @@
 """Memory forecasts correctly predict which VMs release or receive memory, and when."""
 
-from __future__ import annotations
-
 import numpy as np
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Forecasts of snapshot requests: space written and freed, when merging begins, and how long it takes."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind

@@ -1,7 +1,5 @@
 """What a lasting job leaves behind, as Python gets it. `test_afterward_holds.py` compares random jobs with the lab."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 `tests/bench/searches/afterward.py` counts the same for many more seeds.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.results.afterward import StandingQuestion

@@ -1,7 +1,5 @@
 """A job answers for the difference that it makes to each margin: in series, in flawed labs, and beside other work."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A preview knows what its requests do to VMs, until five minutes after their end."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A job answers for the difference that it makes, for the data that it loses, and for the warnings of its moves."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

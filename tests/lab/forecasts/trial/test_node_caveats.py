@@ -1,7 +1,5 @@
 """The doubts on VMs that leave a node or return to it, and the warning on those that don't return."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic

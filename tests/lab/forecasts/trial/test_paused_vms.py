@@ -1,7 +1,5 @@
 """The preview of a job that makes room says whether that is enough for the VMs that are paused there."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

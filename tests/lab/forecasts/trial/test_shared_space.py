@@ -1,7 +1,5 @@
 """The warning on space of several moves counts all that they leave on their target."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A job that writes disk files answers for how long other VMs wait behind it."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

@@ -1,7 +1,5 @@
 """Which jobs a trial judges by what they leave behind, and what it says only once."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.afterward import ObservedAnswer, SpoiledWorkAnswer
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import RedundancyNote

@@ -1,7 +1,5 @@
 """Nights on the harsh practice cluster with every kind of trouble. The simulation is the independent truth."""
 
-from __future__ import annotations
-
 from functools import cache
 from random import Random
 

@@ -1,7 +1,5 @@
 """A patch night's states, conditions, alarms and record, on three nodes with one VM each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache
 

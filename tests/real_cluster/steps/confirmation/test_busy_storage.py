@@ -1,7 +1,5 @@
 """The confirmation of a step that writes disks tells what the storage is doing now."""
 
-from __future__ import annotations
-
 import contextlib
 
 import pytest

@@ -1,7 +1,5 @@
 """A step only gets a percentage from a job that can't be anybody else's, and that job is only polled meanwhile."""
 
-from __future__ import annotations
-
 import contextlib
 
 import msgspec

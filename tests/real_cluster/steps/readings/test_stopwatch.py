@@ -1,7 +1,5 @@
 """A step that writes disks teaches the speed of its route. If it had company, only the slow end."""
 
-from __future__ import annotations
-
 import contextlib
 import uuid
 

@@ -1,7 +1,5 @@
 """Test this computer on the mock of a host: what it finds, what it reports, and which steps it turns off."""
 
-from __future__ import annotations
-
 import json
 import struct
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Test this computer runs on people's own computers, so it must touch nothing that it hasn't created."""
 
-from __future__ import annotations
-
 import copy
 import json
 import signal

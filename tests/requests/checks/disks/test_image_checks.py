@@ -1,7 +1,5 @@
 """Moves and copies count the base images of a VM, and what isn't known about them is said."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """No request deletes, moves or rewrites a disk file that another VM needs, and the refusal names that VM."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

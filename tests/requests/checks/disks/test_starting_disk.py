@@ -1,7 +1,5 @@
 """A new VM starts from a differencing disk on an image, or takes a detached disk."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Each limit on a VM's memory, tried from both sides. Every node has 30 GB for VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

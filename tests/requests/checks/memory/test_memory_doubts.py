@@ -1,7 +1,5 @@
 """A change of memory isn't green on a figure that is only assumed."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

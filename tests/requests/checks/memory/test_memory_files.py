@@ -1,7 +1,5 @@
 """Every way to start a VM asks the same rule for the space of its memory file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 

@@ -1,7 +1,5 @@
 """A VM's memory limit is judged by its whole load, and by no more than is known about that."""
 
-from __future__ import annotations
-
 from random import Random
 
 import numpy as np

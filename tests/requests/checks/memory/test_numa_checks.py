@@ -1,7 +1,5 @@
 """Import and Dynamic Memory know what a start would say about NUMA."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.rules.numa import largest_numa_node

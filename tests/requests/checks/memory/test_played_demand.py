@@ -1,7 +1,5 @@
 """A demand that is only played doesn't replace the usual one, and settings are judged against both."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui import Lab

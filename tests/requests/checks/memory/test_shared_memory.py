@@ -1,7 +1,5 @@
 """A node has to hold the sum of its guests' curves, and the warning agrees with what the engine then does."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

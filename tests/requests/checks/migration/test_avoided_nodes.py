@@ -1,7 +1,5 @@
 """A broken class or rule has one code and one subject, in the check before a move and in the statement after it."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules

@@ -1,7 +1,5 @@
 """No request puts a VM on a node without hardware virtualization, or adds a server from another domain."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

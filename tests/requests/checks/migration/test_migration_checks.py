@@ -1,7 +1,5 @@
 """Migration requests: every blocker is found in advance, named, and has a remedy."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

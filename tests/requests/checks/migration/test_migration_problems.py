@@ -1,7 +1,5 @@
 """Each check of a migration on its own: where its limit is, and which problem it gives."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

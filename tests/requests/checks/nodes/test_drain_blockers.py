@@ -1,7 +1,5 @@
 """The remedy for a VM that can't leave its node."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

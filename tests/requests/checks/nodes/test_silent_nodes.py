@@ -1,7 +1,5 @@
 """A forecast is in doubt for each node that it involves and that has stopped answering."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.ids import VmId

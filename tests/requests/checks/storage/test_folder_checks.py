@@ -1,7 +1,5 @@
 """Where new files go, which folders can be entered, and what a script asks for if none is known."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

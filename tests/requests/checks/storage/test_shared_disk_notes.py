@@ -1,7 +1,5 @@
 """Which nodes reach a shared disk through the coordinator of its volume, and which disks get a note for that."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

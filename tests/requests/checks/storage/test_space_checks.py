@@ -1,7 +1,5 @@
 """Every request that writes treats a share and a node's drive like a volume: with room, without, and unread."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Callable

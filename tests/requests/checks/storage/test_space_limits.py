@@ -1,7 +1,5 @@
 """How much space a move, a start and a failover need, to the byte."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A new VM or a copy that is to start says beforehand if it won't."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Checks of many new VMs at once match those of the single requests, and nodes are rated and filled evenly."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

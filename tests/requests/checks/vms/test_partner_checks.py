@@ -1,7 +1,5 @@
 """Whatever interrupts the last partner that is up says so first, and nothing else does."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

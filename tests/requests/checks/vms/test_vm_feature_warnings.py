@@ -3,8 +3,6 @@
 The first two tests fail until a new property of VMs, or a new request, has its place in this file.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

@@ -3,8 +3,6 @@
 The expected values come from a second world that replays the lab's requests and measures every second.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from pathlib import Path

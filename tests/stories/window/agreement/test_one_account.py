@@ -1,7 +1,5 @@
 """Every place that tells a crash tells the same one, at each of its moments, and links to the account."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui import Lab

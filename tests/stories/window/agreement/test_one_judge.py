@@ -3,8 +3,6 @@
 What a place says is taken from its words and colors, and not from the result that it should have worded.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

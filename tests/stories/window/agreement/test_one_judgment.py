@@ -1,7 +1,5 @@
 """A random draft has the same color and the same warnings in the window as in Python, in a sound, tight or sick lab."""
 
-from __future__ import annotations
-
 from functools import cache
 from random import Random
 

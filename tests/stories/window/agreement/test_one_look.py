@@ -1,7 +1,5 @@
 """An object looks the same wherever it's drawn, and what wasn't read is never green."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A label stands for one quantity, and a state has one color, wherever they are shown."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A job has one rating, and a VM one downtime, wherever they are asked for."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

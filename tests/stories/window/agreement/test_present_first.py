@@ -1,7 +1,5 @@
 """What is so now comes before what might happen, and what isn't known is no good news."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Words come from the present state and have the cure beside them. A refusal leaves with its reason."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import GIB, NANOSECONDS

@@ -1,7 +1,5 @@
 """The status line follows an outage or a drain from its cause to its result, and its numbers agree with the engine."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

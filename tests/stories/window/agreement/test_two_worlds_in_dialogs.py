@@ -1,7 +1,5 @@
 """No dialog draws a stand-in as a fact: see `two_worlds`."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import uuid

@@ -1,7 +1,5 @@
 """No tab shows a stand-in as a fact: see `two_worlds`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path

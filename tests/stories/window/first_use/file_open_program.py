@@ -3,8 +3,6 @@
 The only argument is the lab's path. This needs its own process, because the tests' QApplication isn't hvgui's.
 """
 
-from __future__ import annotations
-
 import sys
 
 from PySide6.QtCore import QTimer, QUrl

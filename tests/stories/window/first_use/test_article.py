@@ -1,7 +1,5 @@
 """The tour in the two-node test lab: with its one button or a remote, backward, in any order, and after detours."""
 
-from __future__ import annotations
-
 import faulthandler
 from collections.abc import Callable
 from random import Random

@@ -1,7 +1,5 @@
 """In a new lab, no dialog opens on a warning about space or memory."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtGui import QDesktopServices

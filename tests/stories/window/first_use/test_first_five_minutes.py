@@ -1,7 +1,5 @@
 """The guide's first page, step by step, and the first try of the central dialogs in its sample."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QLineEdit

@@ -1,7 +1,5 @@
 """The window's initial view, and the Settings and Balance dialogs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import pytest

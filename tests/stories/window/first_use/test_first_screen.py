@@ -1,7 +1,5 @@
 """What a newcomer meets first: the start page, the first sample and its suggestions."""
 
-from __future__ import annotations
-
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLineEdit, QPushButton

@@ -1,7 +1,5 @@
 """Starting without a lab: the start page, its actions, and what it remembers."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A made-up lab has no real cluster behind it, so its dialogs give no advice on one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

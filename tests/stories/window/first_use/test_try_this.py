@@ -1,7 +1,5 @@
 """What a newcomer sees in the four dialogs of Try this."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """An answer has one height, gives up figures before words, and is one sentence for a screen reader."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QCoreApplication, QEvent, QObject

@@ -1,7 +1,5 @@
 """The color of every job's answer is what the engine then does to VMs, in the job and in the five minutes after it."""
 
-from __future__ import annotations
-
 from itertools import groupby
 
 import pytest

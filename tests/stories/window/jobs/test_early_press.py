@@ -1,7 +1,5 @@
 """A press that comes before a job's answer starts the job if that turns green, and otherwise says why it doesn't."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 

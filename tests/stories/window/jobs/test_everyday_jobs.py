@@ -1,7 +1,5 @@
 """Everyday jobs, one after the other in a 1280 x 800 window: nothing is cut off."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

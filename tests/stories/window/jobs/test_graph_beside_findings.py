@@ -1,7 +1,5 @@
 """The graph of each of the four dialogs stays large on a laptop's screen, and whole, with any findings."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QApplication, QPushButton

@@ -1,7 +1,5 @@
 """What the four dialogs and their runbook say about imported VMs that have something wrong or unread."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel

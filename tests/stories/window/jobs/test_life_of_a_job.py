@@ -1,7 +1,5 @@
 """One story for all jobs, on an imported cluster: every phase of a job, and every way back to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from dataclasses import replace as replace_case

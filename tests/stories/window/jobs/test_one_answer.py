@@ -1,7 +1,5 @@
 """A job has one answer: its dialog and the status line show one color and one headline, wherever it was sent from."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QAbstractButton

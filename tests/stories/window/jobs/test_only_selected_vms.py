@@ -1,7 +1,5 @@
 """No dialog acts on a VM that wasn't selected."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtGui import QDesktopServices

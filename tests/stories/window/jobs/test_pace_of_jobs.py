@@ -1,7 +1,5 @@
 """The clock speeds up through the waits of any job, unless the user wants something else."""
 
-from __future__ import annotations
-
 import pytest
 
 from hvgui.cluster.values.units import NANOSECONDS

@@ -1,7 +1,5 @@
 """A refusal has a picture, and a cure that leads back to its dialog."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog

@@ -1,7 +1,5 @@
 """What a real cluster's record says against a job is in its draft, in its result, and in the places beside them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Verdicts in the window name the problems that a request causes, and say what they didn't check."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

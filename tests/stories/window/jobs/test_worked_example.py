@@ -1,7 +1,5 @@
 """The example at the top of `job.py` runs as printed."""
 
-from __future__ import annotations
-
 import doctest
 
 from PySide6.QtWidgets import QApplication

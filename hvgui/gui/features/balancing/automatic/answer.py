@@ -1,7 +1,5 @@
 """The answer of the Balancing tab: what has moved, what is about to, or why nothing does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import numpy as np

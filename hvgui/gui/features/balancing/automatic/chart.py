@@ -1,7 +1,5 @@
 """The graph of the Balancing tab: the loads, their limit, the average that is judged, and the numbered stages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

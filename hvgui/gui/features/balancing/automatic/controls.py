@@ -1,7 +1,5 @@
 """The controls of the Balancing tab that change the lab: what happens on an overload, and the recommendations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Works out what the graph of a story shows for one resource."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The loads that the page shows: a lab's without those that are made up, or the readings of a followed cluster."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The Balancing tab of the nodes: the answer, the graph, the three stages and the recommendations."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtGui import QShowEvent

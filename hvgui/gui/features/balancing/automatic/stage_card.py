@@ -1,7 +1,5 @@
 """A numbered card below the graph of the Balancing tab."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QRectF
 from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QWidget

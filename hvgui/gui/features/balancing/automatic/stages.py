@@ -1,7 +1,5 @@
 """The three stages of a story: an overload is noticed, a VM is chosen, and the cluster migrates it."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.records.balancing import Tip, WatchMode

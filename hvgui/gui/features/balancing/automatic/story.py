@@ -1,7 +1,5 @@
 """Decides what automatic balancing has to tell: a move, a recommendation, an overload, or only the loads."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What the Balance dialog says at its top, for each phase of the job."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

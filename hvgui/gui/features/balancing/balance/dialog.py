@@ -1,7 +1,5 @@
 """The Balance dialog. It connects the form, the job, the answer and the picture with its graph."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What the Balance form asks for: the moves of a plan, or the one move of a recommendation."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Finds the changes to the cluster that a balancing plan didn't expect."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Saves a plan: its picture, its migrations, and the loads of its nodes."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

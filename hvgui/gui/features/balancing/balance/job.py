@@ -3,8 +3,6 @@
 Automatic balancing has priority: the plan skips the moves that it has made obsolete, and continues.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

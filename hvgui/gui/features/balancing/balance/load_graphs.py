@@ -1,7 +1,5 @@
 """The graphs of Balance that show loads: the one that a recommendation is about, or those of the nodes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

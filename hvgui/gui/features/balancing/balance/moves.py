@@ -1,7 +1,5 @@
 """The moves of a plan for the list, the picture and the graph."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating

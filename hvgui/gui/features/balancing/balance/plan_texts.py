@@ -1,7 +1,5 @@
 """Describes a plan: what it gains, what it costs, and which VMs it can't move."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """Skips ahead while a plan runs. The window begins each round, so a skip has to stop at the end of the one before."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject

@@ -3,8 +3,6 @@
 The outcome has the color. The failure of nodes or of a place has a verdict, whose words are shown as they are.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The drop-down list of the cases, each with the color of its result."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from PySide6.QtCore import Qt

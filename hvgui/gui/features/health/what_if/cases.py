@@ -1,7 +1,5 @@
 """The choices of What if, such as "a node fails", and the cases of each, such as "HOST1 fails"."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.cluster.cluster import Cluster

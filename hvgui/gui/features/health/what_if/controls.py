@@ -1,7 +1,5 @@
 """What if's share of Health's row of controls: what happens, which side the picture shows, and the link More."""
 
-from __future__ import annotations
-
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QMenu, QSizePolicy, QWidget
 

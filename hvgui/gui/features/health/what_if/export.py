@@ -1,7 +1,5 @@
 """Saves the results of What if: a report, a table of the cases, or a picture of the answer."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

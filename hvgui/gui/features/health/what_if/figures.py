@@ -3,8 +3,6 @@
 A failure's count of harm is left out if it's zero, because a trial doesn't see all that the verdict knows.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from itertools import islice

@@ -1,7 +1,5 @@
 """The panel of What if: one answer, one row of controls, and one picture."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, cast

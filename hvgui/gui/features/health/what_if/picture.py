@@ -1,7 +1,5 @@
 """The picture of a case: the nodes before and after it, or instead the list of the VMs that it affects."""
 
-from __future__ import annotations
-
 from functools import partial
 from math import inf
 from operator import itemgetter

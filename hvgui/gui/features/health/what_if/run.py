@@ -1,7 +1,5 @@
 """Simulates cases in the session's worker processes, and again whenever the lab has changed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The command that saves what happened as a report."""
 
-from __future__ import annotations
-
 from hvgui.gui.commands.command import CLUSTER_MENU, Command
 from hvgui.gui.commands.lazy_dialogs import calls
 from hvgui.gui.commands.request_commands import no_lab

@@ -1,7 +1,5 @@
 """The right side of What happened: the answer, the chart, what would have helped, and the evidence."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Signal

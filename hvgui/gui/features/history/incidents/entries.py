@@ -1,7 +1,5 @@
 """What the list of What happened contains, and how the header sums it up."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

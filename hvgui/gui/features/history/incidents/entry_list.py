@@ -1,7 +1,5 @@
 """The list at the left of What happened. Texts are only built for the visible entries."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """How hvgui knows: the evidence of an incident line by line, and what couldn't be read."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.evidence_text import blind_spot_sentences, evidence_label

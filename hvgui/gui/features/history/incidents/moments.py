@@ -1,7 +1,5 @@
 """The clocks by which What happened names its moments, and the incidents up to the present."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from functools import partial
 

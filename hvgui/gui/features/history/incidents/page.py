@@ -1,7 +1,5 @@
 """The tab What happened: the list of incidents beside the selected one."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

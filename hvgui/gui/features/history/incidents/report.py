@@ -1,7 +1,5 @@
 """Saves the report of what happened."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The table of Windows' events. A row's texts are only built when it's painted, searched or exported."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Lists Windows' events, of the whole cluster or of one VM, node or volume."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from PySide6.QtCore import QPoint, Signal

@@ -1,7 +1,5 @@
 """The charts of a migration and their layout: the passes, and graphs of the remaining memory, network and video."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING

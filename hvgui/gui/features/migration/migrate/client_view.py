@@ -1,7 +1,5 @@
 """What a client sees of a migration: its video or, without one, the VM's connections."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING

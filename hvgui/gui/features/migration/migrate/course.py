@@ -1,7 +1,5 @@
 """The course of one migration on the lab's clock: what has happened, and what the forecast adds."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The lines of the Migrate dialog's graphs: memory, network and video. Each has a solid and a dashed part."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

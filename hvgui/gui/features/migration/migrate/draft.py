@@ -1,7 +1,5 @@
 """What the Migrate form asks for: a checked request for each VM, kept in step with the cluster."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

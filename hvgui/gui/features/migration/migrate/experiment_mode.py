@@ -1,7 +1,5 @@
 """The mode of the Migrate dialog in which other conditions are tried. The folder `experiment` has its view."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.features.migration.migrate.experiment.view import MigrationExperimentView
 from hvgui.gui.features.migration.migrate.job import MigrateJob

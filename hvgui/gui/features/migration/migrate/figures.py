@@ -1,7 +1,5 @@
 """The values of a migration's forecast with their ranges, and how its result compares with them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

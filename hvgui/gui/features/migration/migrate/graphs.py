@@ -1,7 +1,5 @@
 """Draws a migration in the charts of the Migrate dialog: its forecast, and then what happens."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple

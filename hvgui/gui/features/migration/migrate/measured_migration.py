@@ -1,7 +1,5 @@
 """A migration on a followed cluster in words, bars and lines: what was measured, beside the forecast from before it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

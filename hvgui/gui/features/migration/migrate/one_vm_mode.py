@@ -1,7 +1,5 @@
 """The mode of the Migrate dialog that shows one migration: its graphs, its steps and its own buttons."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.records.tasks import TaskKind

@@ -1,7 +1,5 @@
 """The left side of the Migrate dialog: the form, which makes way for the steps and the clients once it is sent."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster

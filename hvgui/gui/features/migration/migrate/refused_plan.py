@@ -1,7 +1,5 @@
 """The refusal of a VM that can't migrate, and the remedy that Migrate offers for it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.jobs.refusals.cure_trial import CureTrial

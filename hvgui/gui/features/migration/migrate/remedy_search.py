@@ -1,7 +1,5 @@
 """Asks the lab in the background what would spare the clients of a migration."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 

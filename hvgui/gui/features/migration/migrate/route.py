@@ -1,7 +1,5 @@
 """The way of a quick migration or a move: from a node through the storage to the other node."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind

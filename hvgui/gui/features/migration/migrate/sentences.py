@@ -1,7 +1,5 @@
 """A migration in words before, during and after it. The time in which its VM doesn't run is always its blackout."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Several VMs in Migrate as a list of moves. The answer spells out their problems."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from hvgui.cluster.records.tasks import TaskState

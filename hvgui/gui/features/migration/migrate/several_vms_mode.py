@@ -1,7 +1,5 @@
 """The mode of the Migrate dialog that shows all moves of several VMs, and leads to the graphs of one and back."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QWidget
 

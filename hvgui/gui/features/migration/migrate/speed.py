@@ -1,7 +1,5 @@
 """How fast a live migration copies, and what limits it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult

@@ -1,7 +1,5 @@
 """Gives the bars, the steps and the shaded blackout of a migration's forecast their steady times."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

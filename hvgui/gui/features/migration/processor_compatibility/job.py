@@ -1,7 +1,5 @@
 """Turns on a VM's processor compatibility in two rounds: first its shutdown, and then the change and its start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace

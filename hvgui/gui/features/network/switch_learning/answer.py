@@ -1,7 +1,5 @@
 """The answer of the Switch tab: where the switch sends a VM's packets, and whether that is where the VM is."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind
 from hvgui.cluster.results.brief import Brief, Figure, as_sentence

@@ -1,7 +1,5 @@
 """Places the parts of the switch's picture: two nodes above, the switch below them, and a client at the bottom."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from PySide6.QtCore import QPointF, QRectF

@@ -1,7 +1,5 @@
 """Draws the way of a client's packets through the switch to a VM, and the ARP packet that changes it."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPointF, QRectF, QSize, QSizeF, Qt
 from PySide6.QtGui import QColor, QPainter, QPen, QRegion, QTransform
 from PySide6.QtWidgets import QWidget

@@ -1,7 +1,5 @@
 """Decides which VM the Switch tab tells of, and how far the switch has followed its move."""
 
-from __future__ import annotations
-
 import enum
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The Switch tab of the networks: the answer, the picture, and the switch's table of addresses."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QFontMetrics, QShowEvent
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget

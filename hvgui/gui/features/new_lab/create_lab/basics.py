@@ -1,7 +1,5 @@
 """The choices that are always in view. Cores, network and VMs each sum up several folded fields."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from hvgui.cluster.records.network import GIGABIT

@@ -1,7 +1,5 @@
 """Draws the lab that would be created as its overview will."""
 
-from __future__ import annotations
-
 from PySide6.QtGui import QColor, QPainter
 from PySide6.QtWidgets import QWidget
 

@@ -1,7 +1,5 @@
 """The window of Create lab: the form, the answer with its picture, and the buttons."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from concurrent.futures import Future
 from functools import partial

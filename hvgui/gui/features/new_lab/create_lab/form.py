@@ -1,7 +1,5 @@
 """The left side of Create lab. It turns its fields into a plan, and names each mistake at its field."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The folded list of networks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Chooses where the preview of a planned lab is calculated. No lab is open yet whose workers could do it."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from functools import partial
 

@@ -1,7 +1,5 @@
 """What Create lab proposes: its first plan, mixes of VMs, and processors."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.rules.vms.workloads import WORKLOADS

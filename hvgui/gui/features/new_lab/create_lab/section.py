@@ -1,7 +1,5 @@
 """A group of fields that sets a part of the plan, and the link that folds it away."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """The folded choices about the servers: their names and processors, and their domain and sites."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

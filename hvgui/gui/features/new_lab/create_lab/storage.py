@@ -1,7 +1,5 @@
 """The folded choices of storage: a SAN or the nodes' own drives, the volumes, and the witness."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Unpack
 

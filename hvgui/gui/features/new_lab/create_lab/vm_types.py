@@ -1,7 +1,5 @@
 """The folded numbers of VMs of each type."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from hvgui.cluster.rules.vms.workloads import WORKLOADS

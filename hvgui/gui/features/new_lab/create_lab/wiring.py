@@ -1,7 +1,5 @@
 """Draws how the nodes of a planned lab are connected to its networks and its storage."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QRectF, QSize, Qt
 from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QWidget

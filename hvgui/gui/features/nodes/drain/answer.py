@@ -1,7 +1,5 @@
 """The answer of a drain or a failback, for each phase of the job."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

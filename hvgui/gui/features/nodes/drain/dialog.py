@@ -1,7 +1,5 @@
 """The Drain dialog. It only connects the form, the job, the answer and the picture with its graph."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NodeId

@@ -1,7 +1,5 @@
 """The left side: which nodes are drained and what becomes of them. It lists their VMs while no lanes do."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtWidgets import QWidget

@@ -1,7 +1,5 @@
 """The answer of a maintenance: the verdict of its plan, and then how it goes."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from operator import itemgetter

@@ -1,7 +1,5 @@
 """Asks before a maintenance is canceled, and says in what state that leaves its nodes."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QWidget

@@ -1,7 +1,5 @@
 """Paints the chart of a maintenance night, which `hvgui.exchange.reports.maintenance_chart` lays out."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable, Iterator, Sequence
 

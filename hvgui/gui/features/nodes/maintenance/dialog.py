@@ -1,7 +1,5 @@
 """The Plan maintenance dialog. It connects the choices, the forecast, the files, and the rehearsal."""
 
-from __future__ import annotations
-
 import dataclasses
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Saves a plan as a runbook or a report, and reads the transcript of a real night."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The lists below the chart of a maintenance plan: what to know, and what would make the night shorter."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, Stage

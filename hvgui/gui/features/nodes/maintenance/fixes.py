@@ -1,7 +1,5 @@
 """Offers the fixes of Health as alternatives in a plan: freeing a VM is better than leaving out its node."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass

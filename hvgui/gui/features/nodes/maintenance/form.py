@@ -3,8 +3,6 @@
 Its larger parts are in `time_fields.py`, `protection.py` (the VMs that must not be interrupted) and `other_choices.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial

@@ -4,8 +4,6 @@ When it's sent, the lab runs at full speed to the start of the maintenance windo
 begins (`RUNNING`), at a speed that fits the night into about a minute. At its end, the lab pauses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from concurrent.futures import Future
 from dataclasses import dataclass

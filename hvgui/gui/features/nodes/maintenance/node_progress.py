@@ -1,7 +1,5 @@
 """How far each node of a maintenance is, and how long its steps took."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.records.settings import MaintenancePlan, NodeOutcome, NodeTurn, PlanState, PlanStep

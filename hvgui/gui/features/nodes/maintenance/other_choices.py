@@ -1,7 +1,5 @@
 """The list "Also in this plan": choices that have no field, and are only made by the buttons beside findings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

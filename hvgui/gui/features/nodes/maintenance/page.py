@@ -1,7 +1,5 @@
 """The left side of the dialog: the form of the plan, or the progress of each node during a rehearsal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Has the night simulated in the background, and knows whether its forecast still applies."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 

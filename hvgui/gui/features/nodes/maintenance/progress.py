@@ -1,7 +1,5 @@
 """The right side while a maintenance runs: the cluster, and the night in real time."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from PySide6.QtWidgets import QWidget
 

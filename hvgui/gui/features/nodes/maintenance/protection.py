@@ -1,7 +1,5 @@
 """The list in which VMs and tags are selected that a maintenance must not interrupt."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from PySide6.QtCore import Qt, Signal

@@ -1,7 +1,5 @@
 """Keeps the choices of a maintenance plan for the next one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

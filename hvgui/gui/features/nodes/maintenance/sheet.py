@@ -1,7 +1,5 @@
 """The right side before the rehearsal: the chart of the night, what to know, and what would make it shorter."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """The fields for the times of a plan: the start and end of the maintenance window, and durations in minutes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtWidgets import QLineEdit, QSizePolicy, QWidget

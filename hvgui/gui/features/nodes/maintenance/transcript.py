@@ -1,7 +1,5 @@
 """The real night from a runbook's transcript, against its forecast. Its times are offered for the next plan."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
 from hvgui.cluster.results.brief import Brief, Remark

@@ -1,7 +1,5 @@
 """The band and the details of a patch night, in progress or over."""
 
-from __future__ import annotations
-
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark
 from hvgui.cluster.results.maintenance_plan import format_minutes
 from hvgui.cluster.results.rating import Rating, worst_rating

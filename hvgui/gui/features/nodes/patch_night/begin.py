@@ -1,7 +1,5 @@
 """The question before a patch night. It plans again from now, and lists what the plan leaves to the administrator."""
 
-from __future__ import annotations
-
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 

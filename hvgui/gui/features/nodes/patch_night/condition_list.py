@@ -1,7 +1,5 @@
 """A list of conditions below its heading, each with a sign that says whether it's met."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QWidget
 

@@ -1,7 +1,5 @@
 """The dialog of a patch night. It shows what the session has found, and only leads to the confirmation of a step."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import replace

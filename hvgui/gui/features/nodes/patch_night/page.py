@@ -1,7 +1,5 @@
 """The left side of a patch night: the conditions of the present node and of the next, and what the user can say."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from PySide6.QtWidgets import QCheckBox

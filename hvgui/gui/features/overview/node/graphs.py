@@ -1,7 +1,5 @@
 """The four small graphs of a node."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from PySide6.QtCore import Signal

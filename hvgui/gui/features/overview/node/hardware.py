@@ -1,7 +1,5 @@
 """The panels of a node's processors and storage."""
 
-from __future__ import annotations
-
 import numpy as np
 from PySide6.QtCore import Signal
 from PySide6.QtGui import QResizeEvent

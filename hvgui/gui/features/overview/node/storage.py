@@ -1,7 +1,5 @@
 """The storage of a node, with a bar for each drive, volume and LUN."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import NamedTuple

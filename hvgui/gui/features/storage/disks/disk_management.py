@@ -1,7 +1,5 @@
 """The guest's Disk Management: its disks and volumes, with a menu of changes. `guest_pages` has their dialogs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

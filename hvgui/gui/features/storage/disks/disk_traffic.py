@@ -1,7 +1,5 @@
 """The traffic of a VM's disks in their dialogs. Each disk keeps its color and its past while others are added."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The dialogs of Disk Management: initialize a disk, create or format a volume, and change its drive letter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Draws each disk as a bar with its number, state, partitions and unallocated space."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Sequence
 from typing import NamedTuple, cast

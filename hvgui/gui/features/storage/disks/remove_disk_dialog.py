@@ -1,7 +1,5 @@
 """The dialog that removes disks: shows what the guest loses, and asks what to do with the files."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, Partition
 from hvgui.cluster.records.vms import VirtualMachine

@@ -1,7 +1,5 @@
 """What is in each slot of a VM, as one row of cards. If they don't fit, similar ones are gathered."""
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby

@@ -1,7 +1,5 @@
 """The Disks tab of a VM: its table, below buttons for the commands on disks."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtGui import QShowEvent

@@ -1,7 +1,5 @@
 """The curves of a VM's disks in a job's graph: what was measured, and the forecast."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from functools import partial

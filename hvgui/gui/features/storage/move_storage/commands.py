@@ -1,7 +1,5 @@
 """The command that moves the files of VMs."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import TaskKind

@@ -1,7 +1,5 @@
 """Shows the stage of moves that were confirmed without their dialog, as those of Health's fix are."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.gui.commands.context import CommandContext

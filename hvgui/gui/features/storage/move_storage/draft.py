@@ -1,7 +1,5 @@
 """The moves of Move storage, which need their room together, and the ways on if they lack it."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice

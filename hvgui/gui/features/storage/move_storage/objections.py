@@ -1,7 +1,5 @@
 """Why the files of a VM can't be moved, for the command and for its dialog."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster

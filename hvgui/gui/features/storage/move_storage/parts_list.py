@@ -1,7 +1,5 @@
 """The list What moves: a check box for the configuration of a VM, and for each of its disks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import NamedTuple, Unpack
 

@@ -1,7 +1,5 @@
 """The space bars of storage migrations: where the files leave, and where they arrive."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import NamedTuple
 

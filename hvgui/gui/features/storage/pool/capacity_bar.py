@@ -1,7 +1,5 @@
 """The capacity of a pool: a bar of what its drives are used for, and whether there is room to rebuild a drive."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Commands for a Storage Spaces Direct pool, its drives, and suspending the drives of a node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The dialog for a new volume in a Storage Spaces Direct pool."""
 
-from __future__ import annotations
-
 from functools import cache
 
 from hvgui.cluster.cluster import Cluster

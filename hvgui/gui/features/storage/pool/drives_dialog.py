@@ -1,7 +1,5 @@
 """The dialog of Add drives and Replace drive. Its picture marks the new drives."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from hvgui.cluster.rules.storage.pool_health import drive_name

@@ -1,7 +1,5 @@
 """Add drives and Replace drive: the job that lasts until the pool has copied its data onto the new drives."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The table that says for each volume of a pool whether it stays online if one more node or drive fails."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The Overview tab of a pool: its nodes and drives, its capacity, and what else may fail."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 

@@ -1,7 +1,5 @@
 """The sentence in the status line of a volume: Health's worst finding on it, or else how long its space lasts."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster

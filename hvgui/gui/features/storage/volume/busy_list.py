@@ -1,7 +1,5 @@
 """Draws the VMs that keep a volume busy, each with a bar and its figures."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The small real-time graphs of a volume or LUN. One whose quantity wasn't measured is left out."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The Summary tab of a volume or LUN. It arranges the pictures, and keeps them up to date while it is visible."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import QPoint, Signal
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget

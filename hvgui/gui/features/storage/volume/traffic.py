@@ -1,7 +1,5 @@
 """Who reads and writes a volume or LUN: by VM and by node. What wasn't measured is NaN, or is left out."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The picture in a checkpoint dialog: the checkpoints that lead to the VM's current state, and what changes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple

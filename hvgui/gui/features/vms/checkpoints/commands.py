@@ -1,7 +1,5 @@
 """Commands for checkpoints in the VM menu. The VM's tab has more of them."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

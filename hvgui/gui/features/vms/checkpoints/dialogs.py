@@ -1,7 +1,5 @@
 """Dialogs that take, apply, rename and delete checkpoints and show their settings."""
 
-from __future__ import annotations
-
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QWidget
 

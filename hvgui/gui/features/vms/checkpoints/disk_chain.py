@@ -1,7 +1,5 @@
 """Shows the disk files of a VM, the checkpoint of each, its size, and the space that merging frees."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The forms that take, apply and delete checkpoints."""
 
-from __future__ import annotations
-
 import dataclasses
 
 from hvgui.cluster.records.snapshots import deleted, mergeable, shown

@@ -1,7 +1,5 @@
 """The graph of how a checkpoint can grow in a week, for a VM whose writes weren't read."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The jobs that take, apply and delete checkpoints."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The Checkpoints tab of a VM, with the commands and buttons for the selected checkpoint."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

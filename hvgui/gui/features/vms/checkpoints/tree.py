@@ -1,7 +1,5 @@
 """The tree of a VM's checkpoints with "Now", and the texts that describe a checkpoint."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, Qt

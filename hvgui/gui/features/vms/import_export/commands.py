@@ -1,7 +1,5 @@
 """Commands that create, import, export and clone virtual machines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from operator import attrgetter
 from typing import TYPE_CHECKING

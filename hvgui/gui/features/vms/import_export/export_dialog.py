@@ -1,7 +1,5 @@
 """The dialog of Export. Its picture is the way of the files, from the VMs into the folder."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from PySide6.QtWidgets import QWidget

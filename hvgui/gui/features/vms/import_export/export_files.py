@@ -1,7 +1,5 @@
 """Shows what an exported VM consists of: a file with its settings and its ID, and one for each disk."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import PurePath
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The job of exporting VMs. It writes files on this computer, so it runs in real time and not on the lab's clock."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path

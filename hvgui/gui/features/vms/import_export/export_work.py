@@ -1,7 +1,5 @@
 """Plans the export of each VM, and writes them one after the other."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial

@@ -1,7 +1,5 @@
 """The exports and files that Import offers again."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What New VM can start from: a new disk, a differencing disk on an image, or an existing disk."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What the dialog says in each phase of an import. The worst reason comes first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Paints the original and its copy side by side, with the disk's data flowing from one to the other."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The entries of the form's lists of nodes and of virtual switches."""
 
-from __future__ import annotations
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.network.switches import possible_switches
 from hvgui.cluster.values.ids import NetworkId, NodeId

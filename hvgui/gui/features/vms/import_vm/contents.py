@@ -1,7 +1,5 @@
 """Reads an export in the background, and lists its VMs with their disks and problems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

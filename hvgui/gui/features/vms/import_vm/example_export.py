@@ -1,7 +1,5 @@
 """A VM to try Import with, and its export for the practice cluster."""
 
-from __future__ import annotations
-
 from operator import attrgetter
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -3,8 +3,6 @@
 A copy gets its unique ID and its MAC addresses when it's registered, and its guest's identity with its first start.
 """
 
-from __future__ import annotations
-
 import enum
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

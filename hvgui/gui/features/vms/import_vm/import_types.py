@@ -1,7 +1,5 @@
 """Hyper-V Manager's three types of import, with their names in the form and in the dialog's title."""
 
-from __future__ import annotations
-
 import enum
 
 from hvgui.gui.features.vms.import_vm.job import ImportJob

@@ -1,7 +1,5 @@
 """Names for several copies: from a pattern such as `WEB##`, or the next free ones after a name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Set as AbstractSet
 

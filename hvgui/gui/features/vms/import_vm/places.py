@@ -1,7 +1,5 @@
 """The places that are offered for the files of new VMs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster

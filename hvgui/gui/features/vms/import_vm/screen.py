@@ -1,7 +1,5 @@
 """What the screen of the new VM shows: off, being generalized, running. Its original can join it."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.vms import VmState, computer_name_of
 from hvgui.gui.cards.guest_screen import ScreenView
 from hvgui.gui.features.vms.import_vm.identities import IdCard, ShownCopy

@@ -1,7 +1,5 @@
 """The first field of the form: a VM of the cluster, a recent export, or any path."""
 
-from __future__ import annotations
-
 import enum
 import os
 from collections.abc import Iterator

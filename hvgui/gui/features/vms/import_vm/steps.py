@@ -1,7 +1,5 @@
 """The steps of an import that was sent. They take the place of the form."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

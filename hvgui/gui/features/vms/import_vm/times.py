@@ -1,7 +1,5 @@
 """The times in an import's answer. That of the copy is calculated and that of the start assumed, so they stay apart."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The answer above the graphs in each phase of the job, and the remedies for what the forecast finds."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 

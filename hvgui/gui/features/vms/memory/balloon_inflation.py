@@ -4,8 +4,6 @@ The node's other VMs take its memory away, or, if they can't, the guest's own de
 memory that the guest once had, so a guest at its minimum gets more first.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from hvgui.cluster.cluster import Cluster

@@ -1,7 +1,5 @@
 """The graph of a guest's demand over a day, or over a few periods of its pattern, against the VM's limits."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

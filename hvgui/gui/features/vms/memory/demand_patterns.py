@@ -1,7 +1,5 @@
 """The demands that can be played on a guest, and the requests that begin and end that."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from msgspec.structs import replace

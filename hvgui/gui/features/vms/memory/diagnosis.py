@@ -3,8 +3,6 @@
 Its ratings describe a VM as it is. A draft only takes its words, for what the judge has found.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import reduce
 

@@ -1,7 +1,5 @@
 """The words and figures for a change of memory that can be sent. Its color and its warnings are the judge's."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The large figures of the answer, and those that no decision needs, which are behind a link."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Where the memory of a VM ends up, and when its balloon begins. Both may be minutes beyond the simulated forecast."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

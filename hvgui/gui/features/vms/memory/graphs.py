@@ -1,7 +1,5 @@
 """The real-time graphs of a VM's memory and its node's, with their forecast."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The job that changes memory settings: at once, or between a shutdown and a start."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Self
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 Simulating those minutes would delay each answer. With a steady demand and a node with room, they are straight lines.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The two buttons below the graph of a VM's memory, which show its demand or its node's memory."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from PySide6.QtCore import Qt, Signal

@@ -1,7 +1,5 @@
 """The line in the form that says which changes need a restart."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster

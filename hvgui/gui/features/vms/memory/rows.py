@@ -1,7 +1,5 @@
 """A row for each of several VMs: its memory against its limits and its peak, and its turn to restart."""
 
-from __future__ import annotations
-
 import math
 from typing import NamedTuple
 

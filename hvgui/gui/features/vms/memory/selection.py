@@ -1,7 +1,5 @@
 """What each of several VMs has and will get. The rows and the figures of the answer both take it from here."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.sources import Input

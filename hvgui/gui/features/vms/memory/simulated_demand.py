@@ -1,7 +1,5 @@
 """A simulated memory demand to test settings with: a slider, typical patterns, and memory pressure on the node."""
 
-from __future__ import annotations
-
 from math import ceil, log2
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Lists smaller raises of a VM's memory settings, as cures for what the whole raise would leave behind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

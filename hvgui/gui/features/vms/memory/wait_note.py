@@ -1,7 +1,5 @@
 """The note below the VM's graph that says how long its balloon waits, with the link that skips the wait."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """The answer of a job on storage at an invented speed. The judge gives it the color that such a lab would get."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Draws the progress and the latency of a job at an invented speed, with those at the real one behind in gray."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from operator import itemgetter

@@ -1,7 +1,5 @@
 """Offers other conditions for a draft that has something to write, and finds the device to try."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.results.devices import Device, DeviceKind

@@ -1,7 +1,5 @@
 """The slider, the answer and the graphs with which a job on storage tries other conditions."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import Qt

@@ -1,7 +1,5 @@
 """Compares the VMs before and after rehearsed steps, and adds what is lost or interrupted on the way."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

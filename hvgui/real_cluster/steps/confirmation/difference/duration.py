@@ -1,7 +1,5 @@
 """How long confirmed steps take. The time of each is the one that its job and Health give."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The answer of an experiment. Its conditions are invented, so it says what would happen, and never what will."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Draws the forecast of an experiment, with that of the real conditions behind it in gray."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The scales of Migrate's two sliders."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.values.units import format_link_speed, format_rate
 from hvgui.gui.jobs.experiment.tracks import ConditionScale

@@ -1,7 +1,5 @@
 """The sentences below the sliders: where on a track clients would notice, and what else limits the speed."""
 
-from __future__ import annotations
-
 from itertools import takewhile
 
 from hvgui.cluster.results.metrics import SpeedLimit

@@ -1,7 +1,5 @@
 """The sliders, the answer and the graphs with which Migrate tries other conditions."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.sources import Input

@@ -1,7 +1,5 @@
 """What the dialog says at its top, for each phase of the job. The worst reason comes first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """What the lists of the form offer: places, slots, files and LUNs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

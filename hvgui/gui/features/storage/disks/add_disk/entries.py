@@ -1,7 +1,5 @@
 """The values of the form, and the request that they become."""
 
-from __future__ import annotations
-
 import enum
 import math
 from collections.abc import Iterable, Iterator, Sequence

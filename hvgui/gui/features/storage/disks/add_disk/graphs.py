@@ -1,7 +1,5 @@
 """What is below the answer: the VM's slots, and the stage."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from PySide6.QtWidgets import QWidget

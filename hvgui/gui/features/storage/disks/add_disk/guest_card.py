@@ -1,7 +1,5 @@
 """What the guest sees while it gets a disk: the picture of Disk Management, in small."""
 
-from __future__ import annotations
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.labels import label

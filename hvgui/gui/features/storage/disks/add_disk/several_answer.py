@@ -1,7 +1,5 @@
 """What the dialog says at its top when several VMs get a disk."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

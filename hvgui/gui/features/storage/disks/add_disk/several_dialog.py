@@ -1,7 +1,5 @@
 """The Add disk dialog for several VMs. Its stage has a row for each."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from hvgui.cluster.results.brief import Brief

@@ -1,7 +1,5 @@
 """The form for several VMs: one size and type, and where the disks are stored."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.volume_space import StoragePlace

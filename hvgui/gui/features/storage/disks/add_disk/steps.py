@@ -1,7 +1,5 @@
 """The steps of a job that was sent: create, attach and format."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob

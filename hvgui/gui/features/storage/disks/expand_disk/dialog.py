@@ -1,7 +1,5 @@
 """The Expand disk dialog. It only connects the form, the job and the picture."""
 
-from __future__ import annotations
-
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.results.brief import Brief

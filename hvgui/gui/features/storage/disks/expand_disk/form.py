@@ -1,7 +1,5 @@
 """The form: which disk of a VM is expanded, and how far."""
 
-from __future__ import annotations
-
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Slot

@@ -1,7 +1,5 @@
 """The job of expanding a disk."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from hvgui.cluster.records.sources import Input
