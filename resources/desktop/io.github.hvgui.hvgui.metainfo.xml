@@ -36,6 +36,11 @@
   <url type="homepage">https://github.com/hvgui/hvgui</url>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.17.0" date="2027-01-09">
+      <description>
+        <p>Several VMs are planned together in one table, and reports and alerts tell what needs attention.</p>
+      </description>
+    </release>
     <release version="0.16.0" date="2027-01-05">
       <description>
         <p>A job gets the same answer in its dialog, in a drag, on the command line and in Python.</p>

@@ -21,7 +21,7 @@ from hvgui.exchange.files.sqlite_files import RECORDING_MARK, harden, sqlite_uri
 from hvgui.exchange.recording.errors import RecordingError
 
 APPLICATION_ID = int.from_bytes(RECORDING_MARK)
-VERSION = 9
+VERSION = 10
 """Raised when the tables change, or the records of steps, which a reader must neither skip nor misread."""
 PAGE_BYTES = 8_192
 MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23

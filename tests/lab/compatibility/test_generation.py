@@ -22,7 +22,7 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.first_lab import first_lab
 
-KNOWN = {16: "b560018db4af248f"}
+KNOWN = {17: "b560018db4af248f"}
 """By generation, the digest of what happens in the night below."""
 
 

@@ -185,9 +185,9 @@ def test_readable_part_of_a_damaged_lab_is_recovered_with_its_past(path: Path, t
 
 
 def test_lab_of_the_last_release_is_converted_and_backed_up(tmp_path: Path) -> None:
-    released = Path(__file__).resolve().parents[2] / "data" / "labs" / "0.15" / "2-sites-and-new-memory.hvlab"
+    released = Path(__file__).resolve().parents[2] / "data" / "labs" / "0.16" / "2-copies.hvlab"
     path = Path(shutil.copyfile(released, tmp_path / "old.hvlab"))
     Session.open(path).close()
-    backup = tmp_path / "old.hvlab.before-v17"
-    assert (version(path), version(backup)) == (VERSION, 16)
+    backup = tmp_path / "old.hvlab.before-v18"
+    assert (version(path), version(backup)) == (VERSION, 17)
     assert read_lab(path).events == read_lab(backup).events != ()
