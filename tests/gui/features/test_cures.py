@@ -21,8 +21,8 @@ from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.jobs.refusals.cure_search import CureSearch
 from hvgui.gui.jobs.refusals.refusal import first_refused
 from hvgui.gui.jobs.refusals.remedies import cures_of
-from hvgui.gui.model.migration import MigrationChoices
 from hvgui.requests.core.lack_of_room import LackOfMemory
+from hvgui.requests.placing.migrations import MigrationChoices
 from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 from tests.harness.engine.storage_labs import busy_guest, storage_record
 

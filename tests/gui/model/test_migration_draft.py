@@ -8,9 +8,9 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.model.migration import MigrationChoices, plan, planning, possible_kind, suits
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.placing.migrations import MigrationChoices, plan, planning, possible_kind, suits
 from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
 from tests.harness.window.scripted_session import live_task
 

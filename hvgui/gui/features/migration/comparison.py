@@ -17,7 +17,7 @@ from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.migration import MigrationChoices, cpu_shares, request_for, suits
+from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox
@@ -27,6 +27,7 @@ from hvgui.lab.messages.frames import Forecast, Frame
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, vm_name
+from hvgui.requests.placing.migrations import MigrationChoices, request_for, suits
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

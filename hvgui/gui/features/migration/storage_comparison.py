@@ -24,7 +24,6 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.migration import MigrationChoices, request_for
 from hvgui.gui.space.storage_paths import NodeReach, NodeRoute, StorageReach
 from hvgui.gui.space.storage_paths_picture import StoragePathsPicture
 from hvgui.gui.style.translate import tr
@@ -34,6 +33,7 @@ from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.lab.forecasts.experiments.storage import Variant, variant_of
 from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.placing.migrations import MigrationChoices, request_for
 
 _WAYS = tuple(
     (kind, variant)

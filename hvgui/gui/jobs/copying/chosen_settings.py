@@ -13,7 +13,6 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.model.labels.network import connections_of
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.migration_bookings import Migration
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.quantity_field import MEMORY
 from hvgui.requests.checks.disks.disk_plan import DiskToAdd, ExistingDisk, NewDisk, PassThroughDisk
@@ -22,6 +21,7 @@ from hvgui.requests.core.entered_values import is_assumed
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.placing.migration_bookings import Migration
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.memory_and_processors import SetMemory

@@ -8,9 +8,9 @@ from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
-from hvgui.gui.model.migration_bookings import Migration
 from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfSpace
 from hvgui.requests.core.request import Request
+from hvgui.requests.placing.migration_bookings import Migration
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
 

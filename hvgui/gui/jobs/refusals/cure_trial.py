@@ -9,12 +9,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
 from hvgui.gui.jobs.draft import Draft, ProblemsByItem
-from hvgui.gui.model.migration_bookings import MigrationBookings
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.servicing import AddNodeMemory
+from hvgui.requests.placing.migration_bookings import MigrationBookings
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.vms.lifecycle import ShutDownVm
 

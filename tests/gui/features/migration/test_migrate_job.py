@@ -7,8 +7,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.migration import MigrationChoices
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.placing.migrations import MigrationChoices
 from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 from tests.harness.window.stepped_lab import answer_of
 

@@ -15,9 +15,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.migration import KINDS, MigrationChoices, plan, suits
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.placing.migrations import KINDS, MigrationChoices, plan, suits
 from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 from tests.harness.engine.storage_labs import OWN, busy_guest, storage_record
 from tests.harness.window.stepped_lab import answer_of

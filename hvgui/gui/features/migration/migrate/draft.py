@@ -17,8 +17,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.jobs.draft import MAX_OTHER_NODES, Alternative, CheckedRequest, Draft, Ladder, ProblemsByItem
 from hvgui.gui.model.labels.jobs import solve_first
-from hvgui.gui.model.migration import MigrationChoices, PlannedMigration, cpu_shares, planning
-from hvgui.gui.model.migration_bookings import Migration
+from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.answers.left_out import RefusedPart
@@ -26,6 +25,8 @@ from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
+from hvgui.requests.placing.migration_bookings import Migration
+from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, planning
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

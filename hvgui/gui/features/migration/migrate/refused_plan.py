@@ -5,8 +5,6 @@ from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, first_refused
 from hvgui.gui.jobs.refusals.remedies import RemedyJob, cures_of
-from hvgui.gui.model.migration import MigrationChoices, PlannedMigration, request_for
-from hvgui.gui.model.migration_bookings import Migration
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
 from hvgui.lab.findings.unmovable_vms import migration_fixes
@@ -14,6 +12,8 @@ from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.placing.migration_bookings import Migration
+from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, request_for
 
 
 def refusal_of(cluster: Cluster, choices: MigrationChoices, plan: PlannedMigration) -> RefusedRequest | None:

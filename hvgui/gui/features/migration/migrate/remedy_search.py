@@ -10,8 +10,8 @@ from hvgui.gui.model.live_query import DEBOUNCE_MS, LiveQuery
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.gui.model.migration_bookings import Migration
     from hvgui.lab.forecasts.experiments.migration_remedies import MigrationRemedy
+    from hvgui.requests.placing.migration_bookings import Migration
 
 _MAX_MIGRATIONS = 64
 """Each remedy that is tried costs a forecast of them all."""

@@ -9,10 +9,10 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.model.migration import PlannedMigration
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import blockers
+from hvgui.requests.placing.migrations import PlannedMigration
 
 _ENDS_OF_STEPS = {
     JobPhase.DONE: ("Done", Rating.GOOD),

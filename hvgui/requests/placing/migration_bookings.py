@@ -8,7 +8,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration.host_rules import affinity_companions
 from hvgui.requests.checks.migration.migration_checks import neighbours
 from hvgui.requests.core.lack_of_room import LackOfMemory
@@ -73,7 +72,7 @@ class MigrationBookings:
         leaving = [task.vm for task in tasks if task.source == refusal.node != task.target]
         if not leaving:
             return refusal
-        remedy = tr("It fits after the migration of {vms}, so migrate it then.", vms=vm_names(self._under_way, leaving))
+        remedy = f"It fits after the migration of {vm_names(self._under_way, leaving)}, so migrate it then."
         return replace(refusal, remedy=remedy)
 
     def book(self, request: Migration) -> None:

@@ -1,0 +1,247 @@
+"""Plans the migrations of several VMs together."""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.checks.migration.migration_checks import VM_PROBLEM_CODES
+from hvgui.requests.core.lack_of_room import LackOfMemory
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.placing.migration_bookings import Migration, MigrationBookings
+
+KINDS: dict[TaskKind, type[Migration]] = {
+    TaskKind.LIVE_MIGRATION: LiveMigrate,
+    TaskKind.QUICK_MIGRATION: QuickMigrate,
+    TaskKind.MOVE: MoveVm,
+}
+
+_Check = Callable[[Migration], tuple[Problem, ...]]
+
+
+@dataclass(frozen=True)
+class MigrationChoices:
+    """The values in the dialog."""
+
+    kind: TaskKind
+    vms: tuple[VmId, ...]
+    target: NodeId | None = None
+    """The target node, or None for the best node for each VM."""
+    network: NetworkId | None = None
+    """The network, or None for the first one that connects both nodes. Only for live migration."""
+    queue: bool = False
+    ignores_rules: bool = False
+    """Whether affinity rules can be broken."""
+    has_rounds: bool = False
+    """Whether a VM may wait for the memory that the others free. Real steps go out at once."""
+    pinned: Mapping[VmId, NodeId] = field(default_factory=dict)
+    """The targets that the user has given single VMs. The others are planned around them."""
+    unticked: frozenset[VmId] = frozenset()
+    """The VMs that stay, unless another one takes them along."""
+
+    def like(self, request: Migration) -> MigrationChoices:
+        """Return the choices as a request has them. Several VMs without a common target keep their own."""
+        kind = next(kind for kind, request_type in KINDS.items() if isinstance(request, request_type))
+        choices = replace(self, kind=kind, ignores_rules=request.ignore_affinity_rules)
+        if isinstance(request, LiveMigrate):
+            choices = replace(choices, network=request.network, queue=request.queue)
+        if len(self.vms) == 1 or self.target is not None:
+            choices = replace(choices, target=request.to)
+        return choices
+
+
+class PlannedMigration(msgspec.Struct, frozen=True):
+    """The plan for one VM: the request (None if no node can host it) and its problems."""
+
+    vm: VmId
+    request: Migration | None
+    problems: tuple[Problem, ...]
+    leader: VmId | None = None
+    """The VM whose migration takes this one along. Its own request isn't sent then."""
+    obstacles: tuple[Problem, ...] = ()
+    """If no node can host it, the refusals of the node that has the fewest."""
+    waits: bool = False
+    """Whether the VM's request is only sent when those that don't wait have ended."""
+    crowded_by: tuple[VmId, ...] = ()
+    """The other VMs of the job without which it would have room."""
+    shortage: str = ""
+    """The sentences on the memory that it lacks, with the free memory that the nodes have before the job."""
+
+    @property
+    def reason(self) -> str:
+        """Why the VM can't migrate, for its row. Empty: it can."""
+        refusals = self.obstacles or blockers(self.problems)
+        if not refusals:
+            return ""
+        return self.shortage or refusals[0].message
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the request would be refused."""
+        return self.request is None or bool(blockers(self.problems))
+
+    @property
+    def is_there(self) -> bool:
+        """Whether the VM is on the target already."""
+        return any(problem.code == "same-node" for problem in self.problems)
+
+
+def request_for(choices: MigrationChoices, vm: VmId, to: NodeId) -> Migration:
+    """Return the request that migrates a VM to a node with these values."""
+    if choices.kind is TaskKind.LIVE_MIGRATION:
+        return LiveMigrate(vm, to, choices.network, choices.queue, ignore_affinity_rules=choices.ignores_rules)
+    return KINDS[choices.kind](vm=vm, to=to, ignore_affinity_rules=choices.ignores_rules)
+
+
+def plan(choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float]) -> tuple[PlannedMigration, ...]:
+    """Return the plan for each VM. Each one takes the previous ones into account."""
+    return tuple(move for move in planning(choices, cluster, shares) if move is not None)
+
+
+def planning(
+    choices: MigrationChoices,
+    cluster: Cluster,
+    shares: dict[NodeId, float],
+    earlier: Iterable[PlannedMigration] = (),
+    refused: Mapping[Request, tuple[Problem, ...]] | None = None,
+) -> Iterator[PlannedMigration | None]:
+    """Plan with one check per step.
+
+    Yields a VM's plan, or None after a check. The cluster of the first step is used throughout. A VM keeps its
+    target of an `earlier` plan while that can host it, so that a varying load doesn't start the forecast again and
+    again. `refused` has the requests that a forecast couldn't make, with their problems.
+    """
+    earlier_targets = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
+    if len(choices.vms) == 1:
+        (vm,) = choices.vms
+        yield from _planned(choices, cluster, lambda move: move.check(cluster), vm, shares, earlier_targets.get(vm))
+        return
+    bookings = MigrationBookings(cluster, has_rounds=choices.has_rounds)
+
+    def check(request: Migration) -> tuple[Problem, ...]:
+        return (refused or {}).get(request) or bookings.check(request)
+
+    plans: dict[VmId, PlannedMigration] = {}
+
+    def plan(vm: VmId) -> Iterator[None]:
+        if vm in bookings.leaders:
+            plans.setdefault(vm, PlannedMigration(vm, None, ()))
+            return
+        for move in _planned(choices, bookings.arrived, check, vm, shares, earlier_targets.get(vm), bookings.must_wait):
+            if move is not None:
+                plans.setdefault(vm, move)
+                if move.request is not None and not move.is_blocked:
+                    plans[vm] = move
+                    bookings.book(move.request)
+            yield None
+
+    for vm in choices.vms:
+        yield from plan(vm)
+    # A later VM may free the memory that an earlier one lacks. With one target for all, none leaves it.
+    if choices.has_rounds and choices.target is None:
+        for move in list(plans.values()):
+            if any(isinstance(obstacle, LackOfMemory) for obstacle in move.obstacles):
+                yield from plan(move.vm)
+    # A VM that can't migrate by itself may still be taken along by a later one.
+    for move in plans.values():
+        leader = bookings.leaders.get(move.vm)
+        if leader is not None and move.is_blocked:
+            yield PlannedMigration(move.vm, request_for(choices, move.vm, leader.to), (), leader.vm)
+        else:
+            yield move
+
+
+def _planned(
+    choices: MigrationChoices,
+    world: Cluster,
+    check: _Check,
+    vm: VmId,
+    shares: dict[NodeId, float],
+    earlier_target: NodeId | None,
+    must_wait: Callable[[Migration], bool] = lambda _: False,
+) -> Iterator[PlannedMigration | None]:
+    if vm not in world.vms:
+        gone = Problem("no-such-vm", "This virtual machine is no longer in the cluster.", "Close the dialog.")
+        yield PlannedMigration(vm, None, (gone,))
+    elif choices.target is not None:
+        request = request_for(choices, vm, choices.target)
+        problems = check(request)
+        yield PlannedMigration(vm, request, problems, waits=not blockers(problems) and must_wait(request))
+    else:
+        ranked = _ranked(world, vm, shares)
+        earlier_first = sorted(ranked, key=lambda node: node != earlier_target)
+        yield from _planned_to_best(choices, world, check, vm, earlier_first, must_wait)
+
+
+def _planned_to_best(
+    choices: MigrationChoices,
+    world: Cluster,
+    check: _Check,
+    vm: VmId,
+    nodes: list[NodeId],
+    must_wait: Callable[[Migration], bool],
+) -> Iterator[PlannedMigration | None]:
+    """Return the first of these nodes without errors. Others aren't checked, unless the VM would have to wait."""
+    waiting = None
+    obstacles: list[tuple[Problem, ...]] = []
+    for node in nodes:
+        request = request_for(choices, vm, node)
+        problems = check(request)
+        refusals = blockers(problems)
+        if not refusals and must_wait(request):
+            waiting = waiting or PlannedMigration(vm, request, problems, waits=True)
+            yield None
+            continue
+        if not refusals:
+            yield PlannedMigration(vm, request, problems)
+            return
+        if refusals[0].code in VM_PROBLEM_CODES:
+            yield PlannedMigration(vm, None, refusals[:1])
+            return
+        obstacles.append(refusals)
+        yield None
+    if waiting is not None:
+        yield waiting
+        return
+    if not obstacles:
+        yield PlannedMigration(vm, None, (Problem("no-node", "There is no other node.", "Add a node."),))
+        return
+    # The node with the fewest obstacles says best what to do.
+    fewest = min(obstacles, key=len)
+    message = f"No node can host {world.vms[vm].name}: {fewest[0]}"
+    yield PlannedMigration(vm, None, (Problem("no-node", message),), obstacles=fewest)
+
+
+def _ranked(world: Cluster, vm: VmId, shares: dict[NodeId, float]) -> list[NodeId]:
+    """Return the other nodes, sorted by the scarcer of memory and processor that would be left."""
+    return HostRatings(world, shares).ranked(world.vms[vm])
+
+
+def suits(choices: MigrationChoices, cluster: Cluster, node: NodeId) -> Iterator[bool]:
+    """Return for each VM of another node whether it could migrate to the node, together with the earlier ones."""
+    bookings = MigrationBookings(cluster)
+    for vm in choices.vms:
+        if vm not in cluster.vms or cluster.vms[vm].owner == node:
+            continue
+        request = request_for(choices, vm, node)
+        if vm in bookings.leaders:
+            yield True
+        elif bookings.accepts(request):
+            bookings.book(request)
+            yield True
+        else:
+            yield False
+
+
+def possible_kind(cluster: Cluster, vms: tuple[VmId, ...], wanted: TaskKind) -> TaskKind:
+    """Return the requested kind, or Move if no VM is running: only running VMs can be live migrated."""
+    runs = any(cluster.vms[vm].state is VmState.RUNNING for vm in vms if vm in cluster.vms)
+    return wanted if runs or wanted is TaskKind.MOVE else TaskKind.MOVE
