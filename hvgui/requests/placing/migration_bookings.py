@@ -2,7 +2,7 @@
 
 from itertools import count
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
@@ -16,6 +16,10 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
 Migration = LiveMigrate | QuickMigrate | MoveVm
+
+
+class LackUntilOthersLeave(LackOfMemory, frozen=True, kw_only=True):
+    """A node has the memory once the job's other VMs have left it. The remedy says so."""
 
 
 class MigrationBookings:
@@ -47,23 +51,23 @@ class MigrationBookings:
         """Return whether a migration only fits in the second round."""
         if not self._has_rounds:
             return False
-        refusals = _refusals(request, self._under_way)
+        refusals = refusals_of(request, self._under_way)
         if not refusals or not all(isinstance(refusal, LackOfMemory) for refusal in refusals):
             return False
         vm = self.arrived.vms[request.vm]
         takes_others = neighbours(self.arrived, vm) or affinity_companions(self.arrived, vm, request.to)
-        return not takes_others and not _refusals(request, self._second_round)
+        return not takes_others and not refusals_of(request, self._second_round)
 
     def _refusals_in_first_round(self, request: Migration) -> tuple[Problem, ...]:
         """A migration must also leave the second round its memory."""
-        refusals = _refusals(request, self._under_way)
+        refusals = refusals_of(request, self._under_way)
         if refusals or not self._has_rounds:
             return refusals
-        return tuple(found for found in _refusals(request, self._second_round) if isinstance(found, LackOfMemory))
+        return tuple(found for found in refusals_of(request, self._second_round) if isinstance(found, LackOfMemory))
 
     def accepts(self, request: Migration) -> bool:
         """Return whether `check` has no blockers, without the time that its warnings take."""
-        return not _refusals(request, self.arrived) and not _refusals(request, self._under_way)
+        return not refusals_of(request, self.arrived) and not refusals_of(request, self._under_way)
 
     def _with_advice_to_wait(self, refusal: Problem) -> Problem:
         if not isinstance(refusal, LackOfMemory):
@@ -73,7 +77,7 @@ class MigrationBookings:
         if not leaving:
             return refusal
         remedy = f"It fits after the migration of {vm_names(self._under_way, leaving)}, so migrate it then."
-        return replace(refusal, remedy=remedy)
+        return LackUntilOthersLeave(**asdict(refusal) | {"remedy": remedy})
 
     def book(self, request: Migration) -> None:
         """Count a migration that will be sent, and the VMs that it takes along."""
@@ -82,7 +86,7 @@ class MigrationBookings:
         by_rule = [] if request.ignore_affinity_rules else affinity_companions(self.arrived, vm, request.to)
         is_later = self.must_wait(request)
         if isinstance(request, MoveVm):
-            self._book(_as_booted(vm), request.to, TaskKind.MOVE, is_later=is_later)
+            self._book(as_booted(vm), request.to, TaskKind.MOVE, is_later=is_later)
         elif isinstance(request, LiveMigrate):
             self._book(vm, request.to, TaskKind.LIVE_MIGRATION, may_wait=request.queue, is_later=is_later)
         else:
@@ -117,13 +121,13 @@ class MigrationBookings:
             self._second_round.put(replace(vm, owner=to))
 
 
-def _as_booted(vm: VirtualMachine) -> VirtualMachine:
-    """A VM that is moved boots on its target, however far its balloon has shrunk it."""
+def as_booted(vm: VirtualMachine) -> VirtualMachine:
+    """Return a VM as it boots on its target after a move, however far its balloon has shrunk it."""
     if vm.state in (VmState.RUNNING, VmState.CRITICAL):
         return replace(vm, assigned_bytes=vm.memory.settings.startup_bytes, surplus=None)
     return vm
 
 
-def _refusals(request: Migration, cluster: Cluster) -> tuple[Problem, ...]:
-    """Obstacles are quicker to find, but those that rest on a guess refuse nothing."""
+def refusals_of(request: Migration, cluster: Cluster) -> tuple[Problem, ...]:
+    """Return what refuses a migration. Obstacles are quicker to find, but those that rest on a guess refuse nothing."""
     return request.refusals(cluster) if request.obstacles(cluster) else ()

@@ -1,6 +1,6 @@
-"""Plans the migrations of several VMs together."""
+"""The choices of a migration, and the plan for one VM: its target, or why it has none."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 import msgspec
@@ -13,7 +13,6 @@ from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.migration.migration_checks import VM_PROBLEM_CODES
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.problems import Problem, blockers
-from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.placing.migration_bookings import Migration, MigrationBookings
@@ -47,6 +46,15 @@ class MigrationChoices:
     unticked: frozenset[VmId] = frozenset()
     """The VMs that stay, unless another one takes them along."""
 
+    @property
+    def ticked(self) -> list[VmId]:
+        """The VMs that are to move."""
+        return [vm for vm in self.vms if vm not in self.unticked]
+
+    def target_of(self, vm: VmId) -> NodeId | None:
+        """Return the node that the user has chosen for a VM. None: the best one."""
+        return self.pinned.get(vm, self.target)
+
     def like(self, request: Migration) -> MigrationChoices:
         """Return the choices as a request has them. Several VMs without a common target keep their own."""
         kind = next(kind for kind, request_type in KINDS.items() if isinstance(request, request_type))
@@ -76,12 +84,21 @@ class PlannedMigration(msgspec.Struct, frozen=True):
     """The sentences on the memory that it lacks, with the free memory that the nodes have before the job."""
 
     @property
+    def refusals(self) -> tuple[Problem, ...]:
+        """What refuses its target, or else the node that comes closest to being one."""
+        return self.obstacles or blockers(self.problems)
+
+    @property
+    def lacks_memory(self) -> bool:
+        """Whether memory is among the reasons why it stays."""
+        return any(isinstance(refusal, LackOfMemory) for refusal in self.refusals)
+
+    @property
     def reason(self) -> str:
         """Why the VM can't migrate, for its row. Empty: it can."""
-        refusals = self.obstacles or blockers(self.problems)
-        if not refusals:
+        if not self.refusals:
             return ""
-        return self.shortage or refusals[0].message
+        return self.shortage or self.refusals[0].message
 
     @property
     def is_blocked(self) -> bool:
@@ -101,65 +118,7 @@ def request_for(choices: MigrationChoices, vm: VmId, to: NodeId) -> Migration:
     return KINDS[choices.kind](vm=vm, to=to, ignore_affinity_rules=choices.ignores_rules)
 
 
-def plan(choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float]) -> tuple[PlannedMigration, ...]:
-    """Return the plan for each VM. Each one takes the previous ones into account."""
-    return tuple(move for move in planning(choices, cluster, shares) if move is not None)
-
-
-def planning(
-    choices: MigrationChoices,
-    cluster: Cluster,
-    shares: dict[NodeId, float],
-    earlier: Iterable[PlannedMigration] = (),
-    refused: Mapping[Request, tuple[Problem, ...]] | None = None,
-) -> Iterator[PlannedMigration | None]:
-    """Plan with one check per step.
-
-    Yields a VM's plan, or None after a check. The cluster of the first step is used throughout. A VM keeps its
-    target of an `earlier` plan while that can host it, so that a varying load doesn't start the forecast again and
-    again. `refused` has the requests that a forecast couldn't make, with their problems.
-    """
-    earlier_targets = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
-    if len(choices.vms) == 1:
-        (vm,) = choices.vms
-        yield from _planned(choices, cluster, lambda move: move.check(cluster), vm, shares, earlier_targets.get(vm))
-        return
-    bookings = MigrationBookings(cluster, has_rounds=choices.has_rounds)
-
-    def check(request: Migration) -> tuple[Problem, ...]:
-        return (refused or {}).get(request) or bookings.check(request)
-
-    plans: dict[VmId, PlannedMigration] = {}
-
-    def plan(vm: VmId) -> Iterator[None]:
-        if vm in bookings.leaders:
-            plans.setdefault(vm, PlannedMigration(vm, None, ()))
-            return
-        for move in _planned(choices, bookings.arrived, check, vm, shares, earlier_targets.get(vm), bookings.must_wait):
-            if move is not None:
-                plans.setdefault(vm, move)
-                if move.request is not None and not move.is_blocked:
-                    plans[vm] = move
-                    bookings.book(move.request)
-            yield None
-
-    for vm in choices.vms:
-        yield from plan(vm)
-    # A later VM may free the memory that an earlier one lacks. With one target for all, none leaves it.
-    if choices.has_rounds and choices.target is None:
-        for move in list(plans.values()):
-            if any(isinstance(obstacle, LackOfMemory) for obstacle in move.obstacles):
-                yield from plan(move.vm)
-    # A VM that can't migrate by itself may still be taken along by a later one.
-    for move in plans.values():
-        leader = bookings.leaders.get(move.vm)
-        if leader is not None and move.is_blocked:
-            yield PlannedMigration(move.vm, request_for(choices, move.vm, leader.to), (), leader.vm)
-        else:
-            yield move
-
-
-def _planned(
+def plan_one(
     choices: MigrationChoices,
     world: Cluster,
     check: _Check,
@@ -168,11 +127,12 @@ def _planned(
     earlier_target: NodeId | None,
     must_wait: Callable[[Migration], bool] = lambda _: False,
 ) -> Iterator[PlannedMigration | None]:
+    """Yield None after each check, and then the plan of one VM. `check` knows what other VMs have booked."""
     if vm not in world.vms:
         gone = Problem("no-such-vm", "This virtual machine is no longer in the cluster.", "Close the dialog.")
         yield PlannedMigration(vm, None, (gone,))
-    elif choices.target is not None:
-        request = request_for(choices, vm, choices.target)
+    elif (target := choices.target_of(vm)) is not None:
+        request = request_for(choices, vm, target)
         problems = check(request)
         yield PlannedMigration(vm, request, problems, waits=not blockers(problems) and must_wait(request))
     else:

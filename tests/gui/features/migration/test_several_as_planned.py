@@ -17,7 +17,8 @@ from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.placing.migrations import KINDS, MigrationChoices, plan, suits
+from hvgui.requests.placing.migration_planning import plan
+from hvgui.requests.placing.migrations import KINDS, MigrationChoices, suits
 from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 from tests.harness.engine.storage_labs import OWN, busy_guest, storage_record
 from tests.harness.window.stepped_lab import answer_of
@@ -139,7 +140,7 @@ def test_real_step_that_needs_the_memory_of_another_one_is_told_to_follow_later(
     first, second = plan(MigrationChoices(LIVE, (0, 1), queue=True), Cluster(lab_record(*vms)), {})
     assert (first.is_blocked, second.is_blocked) == (False, True)
     assert second.problems[0].message.endswith(
-        "2 GB available. It fits after the migration of VM00, so migrate it then."
+        "NODE1 has 2 GB free. It fits after the migration of VM00, so migrate it then."
     )
 
 

@@ -26,7 +26,8 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.placing.migration_bookings import Migration
-from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, planning
+from hvgui.requests.placing.migration_planning import planning
+from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -10,7 +10,8 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
-from hvgui.requests.placing.migrations import MigrationChoices, plan, planning, possible_kind, suits
+from hvgui.requests.placing.migration_planning import plan, planning
+from hvgui.requests.placing.migrations import MigrationChoices, possible_kind, suits
 from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
 from tests.harness.window.scripted_session import live_task
 
@@ -54,7 +55,7 @@ def test_vm_that_no_longer_fits_after_the_others_is_named() -> None:
     assert not first.is_blocked
     assert not second.is_blocked
     assert [problem.message for problem in third.problems] == [
-        "VM02 needs 12 GB of memory, and NODE2 has 6 GB available."
+        "It needs 12 GB. NODE2 has 30 GB free, but VM00 and VM01 take 24 GB."
     ]
 
 

@@ -1,0 +1,136 @@
+"""Plans where the files of several VMs go, for moves, copies and new disks.
+
+Each goes to the volume with most to spare. If that costs a volume its margin or leaves a VM out, `placement_search.py`
+looks for a better way: first within the margins, and then in all the room.
+"""
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.requests.checks.storage.space_checks import room_limit
+from hvgui.requests.core.lack_of_room import LackOfSpace
+from hvgui.requests.core.placement_search import NeededBytes, place_together
+from hvgui.requests.migration.volume_evacuation import accessible_volumes, spare_bytes, spare_bytes_by_volume
+from hvgui.requests.placing.shortage import TargetRoom, closest_miss, shortage_text
+
+_UNLIMITED_BYTES = 1 << 62
+"""The room of a place whose space wasn't read. A guess refuses nothing, and the request's check warns of it."""
+
+
+class NewFiles(NamedTuple):
+    """What one VM adds to the place that it gets."""
+
+    name: str
+    needed_bytes: Mapping[StoragePlace, int]
+    """By each place that it may get. That is only one if the user has chosen it."""
+    is_pinned: bool = False
+    """Whether the user has chosen the place for this VM alone. It then comes before the others."""
+
+
+class PlannedPlace(NamedTuple):
+    """Where a VM's files go. If they lack room, it's the place that comes closest."""
+
+    place: StoragePlace
+    lack: LackOfSpace | None = None
+    """Its message is for the VM's row, and names the other VMs that have taken its room."""
+
+
+def volumes_for_each(cluster: Cluster, nodes: Iterable[NodeId]) -> dict[NodeId, list[StoragePlace]]:
+    """Return for each node the volumes among which Best for each chooses: they work, and their space is known."""
+    volumes: Iterable[VolumeId] = spare_bytes_by_volume(cluster)
+    return {node: list(map(StoragePlace, accessible_volumes(cluster, node, volumes))) for node in set(nodes)}
+
+
+def plan_places[Key](
+    cluster: Cluster, files: Mapping[Key, NewFiles], earlier: Mapping[Key, StoragePlace] | None = None
+) -> dict[Key, PlannedPlace]:
+    """Return the place of each VM that may get any. As few as possible lack room.
+
+    A VM keeps its `earlier` place while no other assignment is better, so that targets don't follow each write.
+    """
+    places = dict.fromkeys(place for one in files.values() for place in one.needed_bytes)
+    room = {place: _room_bytes(cluster, place) for place in places}
+    spare = {place: min(room[place], _spare_bytes(cluster, place)) for place in places}
+    earlier = earlier or {}
+
+    placed = place_together({vm: one.needed_bytes for vm, one in files.items() if one.is_pinned}, room, earlier)
+    left = dict(room)
+    for vm, place in placed.items():
+        left[place] -= files[vm].needed_bytes[place]
+        spare[place] -= files[vm].needed_bytes[place]
+    others = {vm: one.needed_bytes for vm, one in files.items() if one.needed_bytes and not one.is_pinned}
+    placed |= _place_with_margins(others, left, spare, earlier)
+
+    takers: dict[StoragePlace, list[NewFiles]] = {place: [] for place in places}
+    for vm, one in files.items():
+        if vm in placed:
+            takers[placed[vm]].append(one)
+    return {
+        vm: PlannedPlace(placed[vm]) if vm in placed else _without_room(cluster, one, room, takers)
+        for vm, one in files.items()
+        if one.needed_bytes
+    }
+
+
+def _place_with_margins[Key](
+    needs: NeededBytes[Key, StoragePlace],
+    room: Mapping[StoragePlace, int],
+    spare: Mapping[StoragePlace, int],
+    earlier: Mapping[Key, StoragePlace],
+) -> dict[Key, StoragePlace]:
+    wished = _in_turn(needs, room, spare, earlier)
+    within_margins = place_together(needs, spare, wished)
+    if len(within_margins) == len(needs):
+        return within_margins
+    # A VM that fits nowhere is no reason to give up the margins for the others.
+    anyhow = place_together(needs, room, wished)
+    return anyhow if len(anyhow) > len(within_margins) else within_margins
+
+
+def _in_turn[Key](
+    needs: NeededBytes[Key, StoragePlace],
+    room: Mapping[StoragePlace, int],
+    spare: Mapping[StoragePlace, int],
+    earlier: Mapping[Key, StoragePlace],
+) -> dict[Key, StoragePlace]:
+    """Give each VM its earlier place, or else the one with most to spare."""
+    taken = dict.fromkeys(room, 0)
+    placed = {}
+    for vm in sorted(needs, key=lambda vm: vm not in earlier):
+        sizes = needs[vm]
+        to_spare = {place: spare[place] - taken[place] for place in sizes if sizes[place] <= room[place] - taken[place]}
+        if to_spare:
+            is_kept = vm in earlier and earlier[vm] in to_spare
+            placed[vm] = earlier[vm] if is_kept else max(to_spare, key=to_spare.__getitem__)
+            taken[placed[vm]] += sizes[placed[vm]]
+    return placed
+
+
+def _without_room(
+    cluster: Cluster, files: NewFiles, room: Mapping[StoragePlace, int], takers: Mapping[StoragePlace, list[NewFiles]]
+) -> PlannedPlace:
+    rooms = {}
+    for place, needed_bytes in files.needed_bytes.items():
+        taken_bytes = sum(other.needed_bytes[place] for other in takers[place])
+        names = [other.name for other in takers[place]]
+        rooms[place] = TargetRoom(place.name_in(cluster), needed_bytes, room[place], taken_bytes, names)
+    place = closest_miss(rooms)
+    closest = rooms[place]
+    text = shortage_text(closest, among="volume" if len(rooms) > 1 else "")
+    left_bytes = closest.free_bytes - closest.taken_bytes
+    lack = LackOfSpace("no-room", text, needed_bytes=closest.needed_bytes, free_bytes=left_bytes, place=place)
+    return PlannedPlace(place, lack)
+
+
+def _room_bytes(cluster: Cluster, place: StoragePlace) -> int:
+    limit_bytes = room_limit(cluster, place)
+    return _UNLIMITED_BYTES if limit_bytes is None else limit_bytes
+
+
+def _spare_bytes(cluster: Cluster, place: StoragePlace) -> int:
+    if place.volume not in cluster.volumes:
+        return _UNLIMITED_BYTES
+    return spare_bytes(cluster, cluster.volumes[place.volume])
