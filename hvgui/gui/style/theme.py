@@ -58,7 +58,8 @@ QToolButton::menu-indicator { image: none; }
 QTreeView, QTableView, QListView, QPlainTextEdit, QTextBrowser { background: $base; border: none; }
 QWidget#validation QTreeView, QTreeView#survival { background: transparent; }
 QDialog QTreeView, QDialog QListView { border: 1px solid $border; border-radius: 5px; }
-QListView[role="cards"] { background: transparent; border: none; }
+QListView[role="cards"], QTreeView[role="vms"], QTreeView[role="vms"] QHeaderView {
+    background: transparent; border: none; }
 QScrollBar:vertical { background: $base; width: 11px; margin: 0; }
 QScrollBar:horizontal { background: $base; height: 11px; margin: 0; }
 QScrollBar::handle { background: $border; border-radius: 4px; margin: 2px; }

@@ -6,19 +6,23 @@ from typing import Any, NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import nanoseconds
+from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task, phase_of_whole
 from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.core.request import vm_name
 
-WRITING_STAGES = (LaneStage.COPY, LaneStage.WRITE, LaneStage.MERGE, LaneStage.EXPORT, LaneStage.IMPORT)
+_ENDINGS = {JobPhase.FAILED: "Failed", JobPhase.CANCELED: "Canceled", JobPhase.UNKNOWN: "Not known"}
 _STAGES = {
     TaskKind.IMPORT: LaneStage.COPY,
     TaskKind.CLONE: LaneStage.COPY,
@@ -47,37 +51,69 @@ class VmCourse(NamedTuple):
     """Where its disks, or the new VM, will be."""
     phase: JobPhase
     stretches: Sequence[Stretch]
+    vm: VmId | None = None
+    foreseen_vm: VmId | None = None
+    """A new VM can have another ID in the forecast."""
+
+    def bars_at(self, now_ns: int) -> list[Stretch]:
+        """Return what has passed and what is forecast. Beside the bars of a VM, its marks would only be clutter."""
+        stretches = [stretch for stretch in self.stretches if not stretch.is_mark] or self.stretches
+        return [bar for stretch in stretches for bar in stretch.split_at(now_ns)]
+
+    def rating_at(self, now_ns: int) -> Rating:
+        """Return the color of the VM's sign."""
+        bars = self.bars_at(now_ns)
+        if self.phase.is_over:
+            return self.phase.rating
+        if self.phase is JobPhase.DRAFTING or all(bar.is_forecast for bar in bars):
+            return Rating.UNKNOWN
+        return Rating.GOOD if bars[-1].end_ns < now_ns else self.phase.rating
+
+    def describe_duration(self, *, is_assumed: bool) -> str:
+        """Return how long the VM's own work takes, without its wait, or else how that has ended."""
+        if self.phase in _ENDINGS:
+            return tr(_ENDINGS[self.phase])
+        length_ns = sum(stretch.end_ns - stretch.start_ns for stretch in self.stretches)
+        if length_ns:
+            return marked(format_time_left(in_seconds(length_ns)), is_assumed)
+        if self.stretches:
+            return tr("At once")
+        return tr("Done") if self.phase is JobPhase.DONE else ""
 
 
 def list_courses(job: Job[Any], words: JobWords) -> list[VmCourse]:
     """Return a course for each VM. Empty: there is no forecast yet."""
     foreseen = _foreseen_tasks(job)
-    sent: dict[str, list[Task]] = defaultdict(list)
+    sent: dict[str | VmId, list[Task]] = defaultdict(list)
     for task in {task.id: task for task in (*job.parts.tasks, *job.later_tasks())}.values():
-        sent[job.bridge.task_log.vm_name_of(task)].append(task)
+        sent[job.bridge.task_log.vm_name_of(task) if job.creates_vms else task.vm].append(task)
     courses = []
-    for name in {**sent, **foreseen}:
+    for key in {**sent, **foreseen}:
         phase = job.phase
-        stretches = _foreseen_stretches(job, foreseen.get(name, ()))
-        if tasks := sent.get(name):
+        coming = foreseen.get(key, [])
+        stretches = _foreseen_stretches(job, coming)
+        name = key if isinstance(key, str) else vm_name(job.cluster, key)
+        if tasks := sent.get(key, []):
             phase = phase_of_whole(map(phase_of_task, tasks))
             stretches = _sent_stretches(job, tasks, stretches)
+            name = job.bridge.task_log.vm_name_of(tasks[0])
         # The task of a real step doesn't know its disks.
-        places = (_describe_place(job.cluster, task) for task in (*(tasks or ()), *foreseen.get(name, ())))
-        place = next(filter(None, places), "")
-        courses.append(VmCourse(name, place, phase, _with_marks(stretches, words, phase)))
+        place = next(filter(None, (_describe_place(job.cluster, task) for task in (*tasks, *coming))), "")
+        vms = ((tasks or coming)[0].vm, coming[0].vm if coming else None)
+        courses.append(VmCourse(name, place, phase, _with_marks(stretches, words, phase), *vms))
     return courses or _courses_without_tasks(job, words)
 
 
-def _foreseen_tasks(job: Job[Any]) -> dict[str, list[Task]]:
-    """A new VM can get another ID than in the forecast, so they are listed by name."""
+def _foreseen_tasks(job: Job[Any]) -> dict[str | VmId, list[Task]]:
+    """A new VM can get another ID than in the forecast, so those are listed by name."""
     preview = job.forecast.preview
-    tasks: dict[str, list[Task]] = defaultdict(list)
+    tasks: dict[str | VmId, list[Task]] = defaultdict(list)
     if preview is None or job.phase.is_over:
         return tasks
     names = {vm.id: vm.name for vm in preview.vms}
     for task in sorted(preview.tasks, key=lambda task: task.id):
-        tasks[names.get(task.vm) or vm_name(job.cluster, task.vm)].append(task)
+        name = names.get(task.vm) or vm_name(job.cluster, task.vm)
+        tasks[name if job.creates_vms else task.vm].append(task)
     return tasks
 
 
@@ -90,7 +126,7 @@ def _courses_without_tasks(job: Job[Any], words: JobWords) -> list[VmCourse]:
     start_ns = nanoseconds(job.times.start_seconds)
     moment = Stretch(LaneStage.WRITE, start_ns, start_ns, is_forecast=is_foreseen)
     marks = _with_marks([moment], words, job.phase)
-    return [VmCourse(vm_name(job.cluster, vm), "", job.phase, marks) for vm in job.vms]
+    return [VmCourse(vm_name(job.cluster, vm), "", job.phase, marks, vm) for vm in job.vms]
 
 
 def _foreseen_stretches(job: Job[Any], tasks: Sequence[Task]) -> list[Stretch]:

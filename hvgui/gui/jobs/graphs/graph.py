@@ -42,8 +42,10 @@ class JobGraph(QWidget):
 
     view_selected = Signal()
 
-    def __init__(self, job: Job[Any], parent: QWidget | None = None) -> None:
+    def __init__(self, job: Job[Any], parent: QWidget | None = None, *, plot_height: int = MAIN_PLOT_HEIGHT) -> None:
+        """`plot_height`: the least that a single lane gets."""
         super().__init__(parent)
+        self._plot_height = plot_height
         self._job = job
         self._selected = ""
         self._views: Sequence[GraphView] = ()
@@ -122,7 +124,7 @@ class JobGraph(QWidget):
         lanes = {self.chart: view.rows is None, self.rows: view.rows is not None, self.lower_chart: not is_alone}
         for lane in sorted(lanes, key=lanes.__getitem__):
             lane.setVisible(lanes[lane])
-        self.chart.set_min_plot_height(MAIN_PLOT_HEIGHT if is_alone else _PAIRED_PLOT_HEIGHT)
+        self.chart.set_min_plot_height(self._plot_height if is_alone else _PAIRED_PLOT_HEIGHT)
         self.chart.show_time_ruler(is_shown=is_alone)
         self.rows.has_time_ruler = is_alone
         self.chart.counts_from_start = self.lower_chart.counts_from_start = view.counts_from_start

@@ -7,7 +7,6 @@ from PySide6.QtCore import QRectF, QSize, Qt, Signal
 from PySide6.QtGui import QKeyEvent, QPainter, QRegion
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.card_style import LEFT, text_width, write
@@ -17,16 +16,13 @@ from hvgui.gui.graphs.graph import GraphTable
 from hvgui.gui.jobs.graphs.course import VmCourse
 from hvgui.gui.jobs.graphs.views import Span
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lanes.chart import Lanes
-from hvgui.gui.jobs.lanes.painting import SIGNS, LaneLabels, LaneScale, plot_area
-from hvgui.gui.jobs.lanes.stretches import Stretch
-from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.lanes.chart import Lanes, plot_area
+from hvgui.gui.jobs.lanes.painting import SIGNS, LaneLabels, LaneScale
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.style.translate import tr
 
 _MIN_HEIGHT_LINES = 5
 _ZOOM_FACTORS = {Qt.Key.Key_Plus: ZOOM_STEP, Qt.Key.Key_Equal: ZOOM_STEP, Qt.Key.Key_Minus: 1 / ZOOM_STEP}
-_ENDINGS = {JobPhase.FAILED: "Failed", JobPhase.CANCELED: "Canceled", JobPhase.UNKNOWN: "Not known"}
 
 
 class JobRows(Lanes):
@@ -71,32 +67,15 @@ class JobRows(Lanes):
     def shows_now(self) -> bool:
         return True
 
-    def _bars_of(self, row: VmCourse) -> list[Stretch]:
-        """Beside the bars of a VM, its marks would only be clutter."""
-        stretches = [stretch for stretch in row.stretches if not stretch.is_mark] or row.stretches
-        return [bar for stretch in stretches for bar in stretch.split_at(self._now_ns)]
-
     def _labels_of(self, row: VmCourse) -> LaneLabels:
-        bars = self._bars_of(row)
-        rating = row.phase.rating
-        if row.phase is JobPhase.DRAFTING or all(bar.is_forecast for bar in bars):
-            rating = Rating.UNKNOWN
-        elif row.phase.is_active and bars[-1].end_ns < self._now_ns:
-            rating = Rating.GOOD
-        return LaneLabels(row.name, SIGNS[rating], rating, row.place, self._ending_of(row))
-
-    def _ending_of(self, row: VmCourse) -> str:
-        if row.phase in _ENDINGS:
-            return tr(_ENDINGS[row.phase])
-        length_ns = sum(stretch.end_ns - stretch.start_ns for stretch in row.stretches)
-        if not length_ns:
-            return tr("At once") if row.stretches else ""
-        return marked(format_time_left(in_seconds(length_ns)), self._is_time_assumed)
+        rating = row.rating_at(self._now_ns)
+        ending = row.describe_duration(is_assumed=self._is_time_assumed)
+        return LaneLabels(row.name, SIGNS[rating], rating, row.place, ending)
 
     def _work_out_lanes(self) -> None:
         first = self.scroll_bar.value()
         rows = self.rows[first : first + self._count_in_view]
-        self._bars = [self._bars_of(row) for row in rows]
+        self._bars = [row.bars_at(self._now_ns) for row in rows]
         self._lanes = dict(enumerate(map(self._labels_of, rows), first))
         scale = LaneScale.of([bar for bars in self._bars for bar in bars])
         # A row that has the name of its phase needs no legend.

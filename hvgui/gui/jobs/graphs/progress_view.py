@@ -14,14 +14,14 @@ from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.graphs.plotting.plot import ShadedBand
-from hvgui.gui.jobs.graphs.course import WRITING_STAGES, JobWords, VmCourse, list_courses
+from hvgui.gui.jobs.graphs.course import JobWords, VmCourse, list_courses
 from hvgui.gui.jobs.graphs.latency_view import latency_view, why_no_latency
 from hvgui.gui.jobs.graphs.route import describe_limit
 from hvgui.gui.jobs.graphs.storage_contention import SharedStorage, is_load_known
 from hvgui.gui.jobs.graphs.views import GraphView, Span, job_seconds
 from hvgui.gui.jobs.graphs.written_curve import whole_bytes_of, written_curve
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
+from hvgui.gui.jobs.lanes.stretches import Stretch
 from hvgui.gui.style.translate import tr
 
 PROGRESS_VIEW = "progress"
@@ -37,7 +37,7 @@ def progress_view(
     courses = list_courses(job, words)
     span = span_of_courses(job, courses)
     stretches = [stretch for course in courses for stretch in course.stretches]
-    writing = [stretch for stretch in stretches if stretch.stage in (*WRITING_STAGES, LaneStage.ABANDONED)]
+    writing = [stretch for stretch in stretches if stretch.stage.writes]
     whole_bytes = whole_bytes_of(job, size_bytes)
     latency = latency_view(job, storages, span)
     time_range = job.drawn_range

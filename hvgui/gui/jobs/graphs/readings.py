@@ -1,5 +1,6 @@
 """What a job notes of each frame while it runs, for its graphs."""
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
@@ -32,6 +33,8 @@ class JobReadings:
         self._storages: dict[SanId, StorageReadings] = {}
         self.bytes_left = RecordedSeries()
         """What the job's tasks still had to write."""
+        self.written_by_vm: defaultdict[VmId, RecordedSeries] = defaultdict(RecordedSeries)
+        """What each VM's task had written."""
         self.whole_bytes = 0
         """The most that they had to write in all."""
         self.routes = RouteSeries()
@@ -50,6 +53,9 @@ class JobReadings:
         """Note what the job's running tasks have left to write."""
         own = [progress_by_task[task.id] for task in running if task.id in progress_by_task]
         writing = [progress for progress in own if progress.phase is not Phase.FORMATTING]
+        vms = {task.id: task.vm for task in running}
+        for progress in writing:
+            self.written_by_vm[vms[progress.task]].add(in_seconds(progress.time_ns), progress.sent_bytes)
         if writing:
             # While the lab runs fast, several frames repeat one reading.
             read_seconds = in_seconds(max(progress.time_ns for progress in writing))

@@ -10,6 +10,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, until_moment
+from hvgui.gui.jobs.graphs.course import VmCourse
 from hvgui.gui.jobs.graphs.views import Span, writing_seconds_of
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
@@ -52,6 +53,51 @@ def written_curve(job: Job[Any], whole_bytes: float, writing: Sequence[Stretch],
     # The sizes, or the speed, are a guess.
     figure = "" if job.drawn_range.unread_bytes else figure
     return replace(_with_range(curve, job.times.now_seconds, job.drawn_range), figure=figure)
+
+
+def written_by_vm(job: Job[Any], course: VmCourse, size_bytes: float, span: Span) -> tuple[Curve, float]:
+    """Return the line of one of several VMs, and how much that one writes in all."""
+    curve = Curve(tr("Written"), ColorRole.MAIN, forecast_name=tr("Forecast"), filled=True)
+    writing = next((stretch for stretch in course.stretches if stretch.stage.writes and not stretch.is_mark), None)
+    if writing is None:
+        return curve, 0.0
+    now_seconds = job.times.now_seconds
+    start_seconds = in_seconds(writing.start_ns)
+    end_seconds = in_seconds(writing.end_ns)
+    foreseen_times, left_bytes = _foreseen_left(job, course)
+    whole_bytes = max(size_bytes, float(left_bytes.max(initial=0.0)))
+    past = [(min(span[0], now_seconds), 0.0), (min(start_seconds, now_seconds), 0.0)]
+    if course.vm in job.readings.written_by_vm:
+        readings = zip(*job.readings.written_by_vm[course.vm].line(now_seconds), strict=True)
+        past += [reading for reading in readings if start_seconds < reading[0] < end_seconds]
+    is_complete = writing.stage is not LaneStage.ABANDONED
+    if is_complete and end_seconds <= now_seconds and not writing.is_forecast:
+        past.append((end_seconds, max(whole_bytes, past[-1][1])))
+    done_bytes = past[-1][1]
+    whole_bytes = max(whole_bytes, done_bytes)
+    measured = held_until(_line_of(past), now_seconds)
+    curve = replace(curve, measured=measured, figure=describe_share(done_bytes, whole_bytes))
+    if not is_complete or end_seconds <= now_seconds:
+        return curve, whole_bytes
+    first_seconds = max(now_seconds, start_seconds)
+    ahead = [(now_seconds, done_bytes), (first_seconds, done_bytes)]
+    for seconds, written_bytes in zip(foreseen_times, whole_bytes - left_bytes, strict=True):
+        if first_seconds < seconds < end_seconds and done_bytes < written_bytes < whole_bytes:
+            ahead.append((seconds, written_bytes))
+    ahead.append((end_seconds, whole_bytes))
+    return replace(curve, forecast=held_until(_line_of(ahead), span[1])), whole_bytes
+
+
+def _foreseen_left(job: Job[Any], course: VmCourse) -> Line:
+    preview = job.forecast.preview
+    if preview is None or course.foreseen_vm not in preview.bytes_left_by_vm:
+        return EMPTY_LINE
+    return preview.seconds + job.forecast.start_seconds, preview.bytes_left_by_vm[course.foreseen_vm]
+
+
+def _line_of(points: Sequence[tuple[float, float]]) -> Line:
+    times, values = np.array(points, dtype=float).T
+    return times, values
 
 
 def _measured_line(job: Job[Any], whole_bytes: float, writing: Sequence[Stretch], span: Span) -> Line:

@@ -1,6 +1,7 @@
 """The base of graphs with lanes: their places, their painting and their scrolling."""
 
 import math
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QPointF, QRect, QRectF, QSize, Qt
@@ -8,16 +9,36 @@ from PySide6.QtGui import QFocusEvent, QPainter, QRegion, QResizeEvent, QWheelEv
 from PySide6.QtWidgets import QApplication, QScrollBar, QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.cards.card_style import box, faded
+from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
 from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.jobs.lanes.painting import LaneLabels, LanePainter, LaneScale
 from hvgui.gui.jobs.lanes.stretches import Stretch
+from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
 
 _MIN_LANE_LINES = 1.25
+_GAP = 8
+_ICON_PIXELS = 16
+_MAX_LABEL_SHARE = 0.22
+
+
+def _label_widths(inks: CardStyle, area: QRectF, lanes: Sequence[LaneLabels]) -> tuple[float, float]:
+    """Return the widths of the names and of the targets."""
+    max_width = _MAX_LABEL_SHARE * area.width()
+    name_width = max((text_width(inks.bold, lane.name) for lane in lanes), default=0.0)
+    target_width = max((text_width(inks.small, lane.target) for lane in lanes), default=0.0)
+    return min(max_width, name_width), min(max_width, target_width)
+
+
+def plot_area(inks: CardStyle, area: QRectF, lanes: Sequence[LaneLabels], usual_ending: str) -> QRectF:
+    """Return the room for the bars. With room for the usual ending, they stay in place when it replaces another."""
+    endings = (usual_ending, *(lane.ending for lane in lanes))
+    ending_width = max(text_width(inks.small, ending) for ending in endings)
+    labels_width = _ICON_PIXELS + sum(_label_widths(inks, area, lanes)) + 4 * _GAP
+    return area.adjusted(labels_width, 0, -ending_width - _GAP, 0)
 
 
 class Lanes(PaintedGraph):
@@ -92,25 +113,40 @@ class Lanes(PaintedGraph):
             box(painter, self.place_of(self.current), 4, faded(inks.accent, 0.1), edge)
         first_place = self.place_of(min(self._lanes))
         area = first_place.united(self.place_of(max(self._lanes)))
-        lanes = LanePainter(painter, inks, area, list(self._lanes.values()), self._scale, self.usual_ending)
+        lanes = LanePainter(
+            painter, inks, plot_area(inks, area, list(self._lanes.values()), self.usual_ending), self._scale
+        )
         self._plot = lanes.plot.toAlignedRect()
         places = [first_place.translated(0, index * first_place.height()) for index in range(len(self._lanes))]
         with_labels = not self._plot.contains(visible.boundingRect())
         if with_labels:
             legend = QRectF(0, 0, self.width(), self.title_room.height()).adjusted(self.title_room.width(), 0, -2, -4)
-            lanes.paint_legend(legend, tr("Forecast" if job.drawn_range is None else "At an assumed speed"))
+            lanes.paint_legend(legend, tr("Forecast" if job.drawn_range is None else "At an assumed speed"), RIGHT)
             for labels, place in zip(self._lanes.values(), places, strict=True):
-                lanes.paint_labels(labels, place)
+                self._paint_labels(painter, labels, place)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
         now_seconds = in_seconds(self._now_ns)
         began_seconds = now_seconds if job.times.began_seconds is None else job.times.began_seconds
         has_bars = any(self._bars)
         if has_bars and self.has_time_ruler:
-            lanes.paint_axis(began_seconds, with_labels=with_labels, is_assumed=self._is_time_assumed)
+            lanes.paint_grid(began_seconds)
+            lanes.paint_ruler(began_seconds, now_seconds, is_assumed=self._is_time_assumed)
         for bars, place in zip(self._bars, places, strict=True):
             lanes.paint_bars(bars, place)
         if has_bars and self.shows_now:
             lanes.paint_now(now_seconds)
+
+    def _paint_labels(self, painter: QPainter, lane: LaneLabels, place: QRectF) -> None:
+        inks = self.inks
+        name_width, target_width = _label_widths(inks, place, list(self._lanes.values()))
+        corner = QPointF(place.left() + _GAP / 2, round(place.center().y() - _ICON_PIXELS / 2))
+        painter.drawPixmap(corner, pixmap(*lane.sign, _ICON_PIXELS))
+        label = QRectF(corner.x() + _ICON_PIXELS + _GAP, place.top(), name_width, place.height())
+        write(painter, label, lane.name, inks.bold, inks.text, LEFT)
+        label = QRectF(label.right() + _GAP, place.top(), target_width, place.height())
+        write(painter, label, lane.target, inks.small, inks.muted, LEFT)
+        ink = inks.tone(lane.rating) if lane.rating.is_trouble else inks.muted
+        write(painter, place.adjusted(0, 0, -_GAP / 2, 0), lane.ending, inks.small, ink, RIGHT)
 
     # Scrolling
 

@@ -3,18 +3,17 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from PySide6.QtCore import QPointF, QRectF
+from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QPainter, QPainterPath
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing
 from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, CardStyle, faded, text_width, write
-from hvgui.gui.graphs.axes import Clock, steady_span, time_ticks
+from hvgui.gui.cards.card_style import CENTER, LEFT, CardStyle, faded, text_width, write
+from hvgui.gui.graphs.axes import Clock, Ticks, steady_span, ticks_around_now, time_ticks
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 
 SIGNS = {
@@ -30,10 +29,10 @@ _COLORS = {
     LaneStage.START: ColorRole.THIRD,
     LaneStage.SETUP: ColorRole.THIRD,
     LaneStage.BLACKOUT: ColorRole.PAUSE,
+    LaneStage.RESTART: ColorRole.RESTART,
     LaneStage.ABANDONED: ColorRole.LIMIT,
 }
 _GAP = 8
-_ICON_PIXELS = 16
 _SWATCH_PIXELS = 10
 _MIN_BAR_PIXELS = 3
 """Most blackouts would be less than a pixel."""
@@ -41,7 +40,6 @@ _MARK_PIXELS = 7
 _BAR_SHARE = 0.62
 _MAX_BAR_LINES = 1.3
 _FORECAST_OPACITY = 0.36
-_MAX_LABEL_SHARE = 0.22
 _TICK_LINES = 4.5
 
 
@@ -75,75 +73,59 @@ class LaneScale(NamedTuple):
         return cls(span, stages, any(stretch.is_forecast and not stretch.is_mark for stretch in stretches))
 
 
-def _label_widths(inks: CardStyle, area: QRectF, lanes: Sequence[LaneLabels]) -> tuple[float, float]:
-    """Return the widths of the names and of the targets."""
-    max_width = _MAX_LABEL_SHARE * area.width()
-    name_width = max((text_width(inks.bold, lane.name) for lane in lanes), default=0.0)
-    target_width = max((text_width(inks.small, lane.target) for lane in lanes), default=0.0)
-    return min(max_width, name_width), min(max_width, target_width)
-
-
-def plot_area(inks: CardStyle, area: QRectF, lanes: Sequence[LaneLabels], usual_ending: str) -> QRectF:
-    """Return the room for the bars. With room for the usual ending, they stay in place when it replaces another."""
-    endings = (usual_ending, *(lane.ending for lane in lanes))
-    ending_width = max(text_width(inks.small, ending) for ending in endings)
-    labels_width = _ICON_PIXELS + sum(_label_widths(inks, area, lanes)) + 4 * _GAP
-    return area.adjusted(labels_width, 0, -ending_width - _GAP, 0)
-
-
 class LanePainter:
-    """Paints lanes into an area. Their bars are in `plot`."""
+    """Paints bars, and what belongs to their time axis, which runs across `plot`."""
 
-    def __init__(
-        self,
-        painter: QPainter,
-        inks: CardStyle,
-        area: QRectF,
-        lanes: Sequence[LaneLabels],
-        scale: LaneScale,
-        usual_ending: str,
-    ) -> None:
+    def __init__(self, painter: QPainter, inks: CardStyle, plot: QRectF, scale: LaneScale) -> None:
         self._painter = painter
         self._inks = inks
         self._scale = scale
-        self._name_width, self._target_width = _label_widths(inks, area, lanes)
-        self.plot = plot_area(inks, area, lanes, usual_ending)
+        self.plot = plot
 
     def _x_of(self, seconds: float) -> int:
         first, last = self._scale.span
         return round(self.plot.left() + self.plot.width() * (seconds - first) / (last - first))
 
-    def paint_legend(self, row: QRectF, forecast_name: str) -> None:
-        """Name the colors in view, from the right end of a row, as far as there is room."""
+    def paint_legend(self, row: QRectF, forecast_name: str, align: Qt.AlignmentFlag) -> None:
+        """Name the colors in view at one end of a row, as far as there is room."""
         inks = self._inks
         stages = self._scale.stages
         entries = [(tr(stage.value), line_color(_COLORS[stage])) for stage in LaneStage if stage in stages]
         if self._scale.has_forecast:
             entries.append((forecast_name, faded(line_color(ColorRole.MAIN), _FORECAST_OPACITY)))
-        for name, color in reversed(entries):
-            left = row.right() - text_width(inks.small, name) - _SWATCH_PIXELS - _GAP / 2
-            if left < row.left():
-                return
-            write(self._painter, row, name, inks.small, inks.text, RIGHT)
-            top = round(row.center().y() - _SWATCH_PIXELS / 2)
+        widths = [_SWATCH_PIXELS + 2 * _GAP + text_width(inks.small, name) for name, _ in entries]
+        while widths and sum(widths) > row.width():
+            widths.pop()
+        left = row.left() if align == LEFT else row.right() - sum(widths) + 1.5 * _GAP
+        top = round(row.center().y() - _SWATCH_PIXELS / 2)
+        for (name, color), width in zip(entries, widths, strict=False):
             self._painter.fillRect(QRectF(left, top, _SWATCH_PIXELS, _SWATCH_PIXELS), color)
-            row = row.adjusted(0, 0, left - 1.5 * _GAP - row.right(), 0)
+            label = QRectF(left + _SWATCH_PIXELS + _GAP / 2, row.top(), width, row.height())
+            write(self._painter, label, name, inks.small, inks.text, LEFT)
+            left += width
 
-    def paint_axis(self, began_seconds: float, *, with_labels: bool, is_assumed: bool) -> None:
-        """Paint the time since the job began, below the lanes."""
-        inks = self._inks
+    def _ticks(self, began_seconds: float | None, now_seconds: float) -> Ticks:
+        """A draft counts from now, and a job from its start."""
         first, last = self._scale.span
+        max_ticks = max(2, int(self.plot.width() // (_TICK_LINES * self._inks.line)))
+        if began_seconds is None:
+            return [tick for tick in ticks_around_now(first, last, now_seconds, max_ticks) if tick[0] >= now_seconds]
+        ticks = time_ticks(Clock.SINCE, first - began_seconds, last - began_seconds, max_ticks)
+        return [(began_seconds + seconds, label) for seconds, label in ticks if seconds >= 0]
+
+    def paint_grid(self, began_seconds: float) -> None:
+        """Paint a faint line for each label of the ruler."""
+        for seconds, _ in self._ticks(began_seconds, began_seconds):
+            self._paint_upright(self._x_of(seconds), faded(self._inks.border, 0.6))
+
+    def paint_ruler(self, began_seconds: float | None, now_seconds: float, *, is_assumed: bool) -> None:
+        """Paint the time below the lanes. `began_seconds` is None for a draft."""
+        inks = self._inks
         width = _TICK_LINES * inks.line
-        max_ticks = max(2, int(self.plot.width() // width))
-        for seconds, label in time_ticks(Clock.SINCE, first - began_seconds, last - began_seconds, max_ticks):
-            if seconds < 0:
-                continue
-            x = self._x_of(began_seconds + seconds)
-            self._paint_upright(x, faded(inks.border, 0.6))
-            if not with_labels:
-                continue
-            text = with_short_marks(marked(label, is_assumed and seconds > 0))
-            place = QRectF(x - width, self.plot.bottom() + 2, 2 * width, inks.line)
+        start_seconds = now_seconds if began_seconds is None else began_seconds
+        for seconds, label in self._ticks(began_seconds, now_seconds):
+            text = with_short_marks(marked(label, is_assumed and seconds > start_seconds))
+            place = QRectF(self._x_of(seconds) - width, self.plot.bottom() + 2, 2 * width, inks.line)
             write(self._painter, place, text, inks.small, inks.muted, CENTER)
 
     def paint_now(self, now_seconds: float) -> None:
@@ -153,18 +135,6 @@ class LanePainter:
 
     def _paint_upright(self, x: int, color: QColor) -> None:
         self._painter.fillRect(QRectF(x, self.plot.top(), 1, self.plot.height()), color)
-
-    def paint_labels(self, lane: LaneLabels, place: QRectF) -> None:
-        """Paint both ends of a lane."""
-        painter = self._painter
-        inks = self._inks
-        corner = QPointF(place.left() + _GAP / 2, round(place.center().y() - _ICON_PIXELS / 2))
-        painter.drawPixmap(corner, pixmap(*lane.sign, _ICON_PIXELS))
-        label = QRectF(corner.x() + _ICON_PIXELS + _GAP, place.top(), self._name_width, place.height())
-        write(painter, label, lane.name, inks.bold, inks.text, LEFT)
-        label = QRectF(label.right() + _GAP, place.top(), self._target_width, place.height())
-        write(painter, label, lane.target, inks.small, inks.muted, LEFT)
-        write(painter, place.adjusted(0, 0, -_GAP / 2, 0), lane.ending, inks.small, self._ending_color(lane), RIGHT)
 
     def paint_bars(self, stretches: Sequence[Stretch], place: QRectF) -> None:
         """Paint the bars of a lane."""
@@ -194,9 +164,3 @@ class LanePainter:
         self._painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         self._painter.fillPath(diamond, color)
         self._painter.restore()
-
-    def _ending_color(self, lane: LaneLabels) -> QColor:
-        inks = self._inks
-        if lane.why_not_cancel is not None:
-            return faded(inks.muted, 0.6) if lane.why_not_cancel else inks.accent
-        return inks.tone(lane.rating) if lane.rating.is_trouble else inks.muted

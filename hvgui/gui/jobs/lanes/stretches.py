@@ -20,10 +20,19 @@ class LaneStage(enum.Enum):
     SWITCH_OVER = "Switch over"
     FORMAT = "Format"
     START = "Start"
+    RESTART = "Restart"
     BLACKOUT = "Blackout"
     MOVING = "Moving"
     """A migration's steps aren't known."""
     ABANDONED = "Not completed"
+
+    @property
+    def writes(self) -> bool:
+        """Whether a job on storage writes its files during this stage."""
+        return self in _WRITING
+
+
+_WRITING = (LaneStage.COPY, LaneStage.WRITE, LaneStage.MERGE, LaneStage.EXPORT, LaneStage.IMPORT, LaneStage.ABANDONED)
 
 
 class Stretch(NamedTuple):
