@@ -77,7 +77,7 @@ class MigrationBookings:
         if not leaving:
             return refusal
         remedy = f"It fits after the migration of {vm_names(self._under_way, leaving)}, so migrate it then."
-        return LackUntilOthersLeave(**asdict(refusal) | {"remedy": remedy})
+        return replace(LackUntilOthersLeave(**asdict(refusal)), remedy=remedy)
 
     def book(self, request: Migration) -> None:
         """Count a migration that will be sent, and the VMs that it takes along."""

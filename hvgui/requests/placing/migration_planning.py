@@ -335,14 +335,15 @@ class _JointPlanning:
             return
 
         among = "node that can host it" if is_another_roomier else "node"
-        shortage = shortage_text(room, among=among if len(nodes) > 1 else "")
-        if isinstance(lack, LackUntilOthersLeave):
-            shortage = f"{shortage} {lack.remedy}"
+        describe = partial(shortage_text, room, among=among if len(nodes) > 1 else "")
+        advice = f" {lack.remedy}" if isinstance(lack, LackUntilOthersLeave) else ""
+        shortage = describe("It") + advice
+        message = describe(self._cluster.vms[move.vm].name)
         problems = move.problems
         if move.request is None:
-            problems = (Problem("no-node", shortage),)
+            problems = (Problem("no-node", message + advice),)
         elif lack is not None:
-            with_figures = structs.replace(lack, message=shortage_text(room))
+            with_figures = structs.replace(lack, message=message)
             problems = tuple(with_figures if problem is lack else problem for problem in move.problems)
         crowded_by = tuple(self._arrivals.get(node, ())) if room.is_crowded else ()
         yield structs.replace(move, problems=problems, shortage=shortage, crowded_by=crowded_by)

@@ -37,13 +37,14 @@ def closest_miss[Target](rooms: Mapping[Target, TargetRoom]) -> Target:
     return max(rooms, key=closeness)
 
 
-def shortage_text(room: TargetRoom, *, among: str = "") -> str:
-    """Return the sentences for a VM's row. `among` names its targets, such as `node`, if it had several."""
+def shortage_text(room: TargetRoom, vm: str, *, among: str = "") -> str:
+    """Return the sentences on a VM, which its row calls `It`. `among` names its targets, such as `node`, if it had several."""
     free, needed = format_compared_bytes(max(0, room.free_bytes), room.needed_bytes)
     if room.is_crowded:
         takers = list_names(room.takers, _MAX_NAMES)
         verb = plural(len(room.takers), "takes", "take")
-        return f"It needs {needed}. {room.name} has {free} free, but {takers} {verb} {format_bytes(room.taken_bytes)}."
+        taken = format_bytes(room.taken_bytes)
+        return f"{vm} needs {needed}. {room.name} has {free} free, but {takers} {verb} {taken}."
     if among:
         return f"No {among} has {needed} free. The most is {free}, on {room.name}."
-    return f"It needs {needed}, and {room.name} has {free} free."
+    return f"{vm} needs {needed}, and {room.name} has {free} free."

@@ -5,12 +5,12 @@ looks for a better way: first within the margins, and then in all the room.
 """
 
 from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.requests.checks.storage.space_checks import room_limit
 from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.placement_search import NeededBytes, place_together
 from hvgui.requests.migration.volume_evacuation import accessible_volumes, spare_bytes, spare_bytes_by_volume
@@ -35,7 +35,9 @@ class PlannedPlace(NamedTuple):
 
     place: StoragePlace
     lack: LackOfSpace | None = None
-    """Its message is for the VM's row, and names the other VMs that have taken its room."""
+    """Its message names the other VMs that have taken its room."""
+    reason: str = ""
+    """The same for the VM's row."""
 
 
 def volumes_for_each(cluster: Cluster, nodes: Iterable[NodeId]) -> dict[NodeId, list[StoragePlace]]:
@@ -73,6 +75,17 @@ def plan_places[Key](
         for vm, one in files.items()
         if one.needed_bytes
     }
+
+
+def left_to_spare[Key](
+    cluster: Cluster, files: Mapping[Key, NewFiles], planned: Mapping[Key, PlannedPlace]
+) -> dict[StoragePlace, int]:
+    """Return what each volume could still take after a plan, within its margin. That is where a cure can send a VM."""
+    spare = {StoragePlace(volume): size for volume, size in spare_bytes_by_volume(cluster).items()}
+    for vm, one in planned.items():
+        if one.lack is None and one.place in spare:
+            spare[one.place] -= files[vm].needed_bytes[one.place]
+    return spare
 
 
 def _place_with_margins[Key](
@@ -119,10 +132,11 @@ def _without_room(
         rooms[place] = TargetRoom(place.name_in(cluster), needed_bytes, room[place], taken_bytes, names)
     place = closest_miss(rooms)
     closest = rooms[place]
-    text = shortage_text(closest, among="volume" if len(rooms) > 1 else "")
+    describe = partial(shortage_text, closest, among="volume" if len(rooms) > 1 else "")
+    text = describe(files.name)
     left_bytes = closest.free_bytes - closest.taken_bytes
     lack = LackOfSpace("no-room", text, needed_bytes=closest.needed_bytes, free_bytes=left_bytes, place=place)
-    return PlannedPlace(place, lack)
+    return PlannedPlace(place, lack, describe("It"))
 
 
 def _room_bytes(cluster: Cluster, place: StoragePlace) -> int:

@@ -55,7 +55,7 @@ def test_vm_that_no_longer_fits_after_the_others_is_named() -> None:
     assert not first.is_blocked
     assert not second.is_blocked
     assert [problem.message for problem in third.problems] == [
-        "It needs 12 GB. NODE2 has 30 GB free, but VM00 and VM01 take 24 GB."
+        "VM02 needs 12 GB. NODE2 has 30 GB free, but VM00 and VM01 take 24 GB."
     ]
 
 

@@ -59,4 +59,4 @@ def test_place_stays_although_another_one_has_become_roomier():
     ],
 )
 def test_reason_has_the_free_space_before_the_job(sizes_gb, pinned, reason):
-    assert plan_places(_cluster(90, 20), _files(sizes_gb, pinned))[1].lack.message == reason
+    assert plan_places(_cluster(90, 20), _files(sizes_gb, pinned))[1].reason == reason

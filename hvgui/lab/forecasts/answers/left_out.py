@@ -14,8 +14,8 @@ from hvgui.cluster.values.names import plural
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request, vm_name
 
-RefusedPart = tuple[Request | VmId, Problem]
-"""A request that is left out, or a VM for which none was found, with its first refusal."""
+RefusedPart = tuple[Request | VmId | str, Problem]
+"""A request that is left out, a VM for which none was found, or the name of a new VM, with its first refusal."""
 
 
 def with_left_out(harm: Harm, cluster: Cluster, refused: Iterable[RefusedPart]) -> Harm:
@@ -28,8 +28,7 @@ def left_out_warnings(cluster: Cluster, refused: Iterable[RefusedPart], *, is_ov
     names_by_code: dict[str, list[str]] = {}
     first_by_code: dict[str, Problem] = {}
     for request, refusal in refused:
-        name = request.object_name(cluster) if isinstance(request, Request) else vm_name(cluster, request)
-        names_by_code.setdefault(refusal.code, []).append(name)
+        names_by_code.setdefault(refusal.code, []).append(_name_of(cluster, request))
         first_by_code.setdefault(refusal.code, refusal)
     verbs = ("was", "were") if is_over else ("is", "are")
     warnings = []
@@ -37,3 +36,9 @@ def left_out_warnings(cluster: Cluster, refused: Iterable[RefusedPart], *, is_ov
         text = f"{few_names(names)} {plural(len(names), *verbs)} left out. {first_by_code[code]}"
         warnings.append(Remark(Rating.WARNING, text, code, names[0]))
     return warnings
+
+
+def _name_of(cluster: Cluster, part: Request | VmId | str) -> str:
+    if isinstance(part, Request):
+        return part.object_name(cluster)
+    return part if isinstance(part, str) else vm_name(cluster, part)
