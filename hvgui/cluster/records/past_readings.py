@@ -15,6 +15,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.joined_logs import joined_excerpts, packed_excerpts, unpacked_excerpts, without_floods
 from hvgui.cluster.records.past_nights import PastNight, merged_nights
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.watched_past import WatchedPast
 from hvgui.cluster.records.windows_events import LogExcerpt
 
 MAX_DAYS = 3_660
@@ -227,6 +228,8 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     as_read: ClusterAsRead = ClusterAsRead()
     """Kept only for the reading that the lab was created from."""
     packed_logs: bytes = b""
+    watched: WatchedPast | None = None
+    """Only a followed cluster and the cluster of a report have this."""
 
     def logs(self) -> tuple[LogExcerpt, ...]:
         """Return the excerpts of Windows' event logs from all readings. Incidents are reconstructed from them."""

@@ -338,8 +338,8 @@ class CapacityResource(msgspec.Struct, frozen=True):
     """False: `used` lacks volumes or VMs that weren't read."""
     is_assumed: bool = False
     """Whether the amounts rest on a stand-in."""
-    writing_days: float | None = None
-    """When the guests of the lab have filled a volume or a drive, if that is sooner than its history says."""
+    days_before_trend: float | None = None
+    """When a recent rise or the lab's guests fill a volume or a drive, if that is sooner than its history says."""
 
     @property
     def limited_by(self) -> LimitedBy:
@@ -420,16 +420,31 @@ class CapacityResource(msgspec.Struct, frozen=True):
         used = self.used + planned_use
         if self.growth_percent is not None or trend is None:
             value = used + self.used * (growth_factor(self.growth_percent or 0.0, days / YEAR_DAYS) - 1)
-            return ExpectedUse(day, value, value, value)
-        return ExpectedUse(day, *(max(0.0, used + more) for more in (trend.gain(days), *trend.gain_range(days))))
+            likely = low = high = value
+        else:
+            likely, low, high = (max(0.0, used + more) for more in (trend.gain(days), *trend.gain_range(days)))
+        if self.days_before_trend is not None:
+            likely = max(likely, used + self._gain_before_trend(self.days_before_trend, days))
+        return ExpectedUse(day, likely, low, max(high, likely))
+
+    def _gain_before_trend(self, days_left: float, days: int) -> float:
+        """Return the straight course that uses the room up on the day that is marked, and ends at the limit."""
+        marked = Runway(self.today, days_left).until
+        if marked is None:
+            return self.room * days / days_left
+        days_to_mark = (marked - self.today).days
+        gain = self.room * days / days_to_mark if days_to_mark else self.room * (1 + days)
+        return min(gain, max(0.0, self.limit - self.used))
 
     def line(self, last: date, steps: int = 48) -> tuple[ExpectedUse, ...]:
         """Return the points to draw from today to the last day. Empty: there is nothing to tell."""
-        if not self.has_growth and self.planned is None:
+        if not self.has_growth and self.planned is None and self.days_before_trend is None:
             return ()
         days = {self.today + timedelta(round((last - self.today).days * step / steps)) for step in range(steps + 1)}
         if self.planned is not None and self.today < self.planned[0] <= last:
             days |= {self.planned[0] - timedelta(1), self.planned[0]}
+        if (marked := self.runway.until) is not None and self.days_before_trend is not None and marked <= last:
+            days.add(marked)
         return tuple(map(self.expected, sorted(days)))
 
     @property
@@ -449,8 +464,8 @@ class CapacityResource(msgspec.Struct, frozen=True):
                 min(before, max(days_until_planned, later))
                 for before, later in zip(days, self._days_for(after), strict=True)
             ]
-        if self.writing_days is not None and self.writing_days < days[0]:
-            return Runway(self.today, self.writing_days, min(self.writing_days, days[1]), self.writing_days)
+        if (sooner := self.days_before_trend) is not None and sooner < days[0]:
+            return Runway(self.today, sooner, min(sooner, days[1]), sooner)
         is_trusted = self.growth_percent is not None or self.trend is None or self.trend.span_days >= TRUSTED_DAYS
         doubt = "" if self.trend is None or self.growth_percent is not None else self.trend.doubt
         likely, earliest, latest = days

@@ -158,7 +158,7 @@ class _TextReplacer:
             "cluster": lambda text: replaced_name(names, "cluster", text.partition(".")[0]),
             "addresses": names.address,
             "key": lambda text: hashlib.blake2b(text.encode(), digest_size=8, key=salt).hexdigest(),
-            "wmi_class": lambda text: text,
+            **dict.fromkeys(("wmi_class", "fact"), lambda text: text),
             "error": lambda _text: REMOVED_MESSAGE,
         }
         self._cache: dict[tuple[str, str], str] = {}

@@ -68,6 +68,8 @@ class SeenChange(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     error_number: int = 0
     is_drained: bool = False
     """Whether a node that went down was paused and ran no VM, as for a planned restart."""
+    fact: str = ""
+    """The setting that has changed, as the comparison of readings calls it: `memory`, `updates`."""
 
 
 class CopiedPass(msgspec.Struct, frozen=True, array_like=True, gc=False):

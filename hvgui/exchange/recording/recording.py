@@ -232,6 +232,10 @@ class Recording:
         """Yield all full readings, the oldest first."""
         return filter(None, map(self._full_reading, self._rows.rows(RowKind.FULL_READING)))
 
+    def full_reading_times(self, from_ms: int) -> list[int]:
+        """Return the moments of the full readings from one on, the oldest first."""
+        return [row.key for row in self._rows.rows(RowKind.FULL_READING, from_ms)]
+
     def volume_sizes(self) -> list[tuple[int, dict[str, int]]]:
         """Return the sizes of the volumes by their names in lower case, with each moment from which they hold."""
         sizes = []

@@ -217,7 +217,7 @@ def renewed(shown: HealthReport, before: HealthReport, now: HealthReport, risks:
     findings: list[HealthFinding] = []
     for finding in shown.findings:
         if finding.key not in old and finding.key not in new:
-            note = risks.note_for(finding.key, finding.severity.value)
+            note = risks.note_for(finding.key, finding.severity.value, finding.object_keys)
             findings.append(replace(finding, accepted=note))
         elif finding.key in new and old.get(finding.key) == new[finding.key]:
             findings.append(finding)

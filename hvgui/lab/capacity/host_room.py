@@ -14,7 +14,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import MEMORY_IN_USE, rests_o
 from hvgui.cluster.rules.knowledge.capacity_needs import is_host_memory_known
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
 from hvgui.cluster.rules.measurements import usage_history
-from hvgui.cluster.rules.storage.space_runway import days_by_writing
+from hvgui.cluster.rules.storage.space_runway import days_before_trend
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
@@ -76,7 +76,7 @@ def _drive_resources(cluster: Cluster, blank: CapacityResource) -> Iterator[Capa
         if size is None:
             yield replace(named, is_limit_known=False, is_use_known=False)
         else:
-            named = replace(named, writing_days=days_by_writing(cluster, place))
+            named = replace(named, days_before_trend=days_before_trend(cluster, place))
             yield replace(named, used=float(size.used_bytes), limit=float(size.size_bytes))
 
 

@@ -19,6 +19,7 @@ from hvgui.lab.daily.night import in_ms
 from hvgui.lab.daily.patch_night import LastPatchNight, last_patch_night
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import Progress, check_health
+from hvgui.lab.importing.watched_past import with_watched_past
 from hvgui.lab.incidents.imported_logs import logged_account
 from hvgui.lab.incidents.log_faults.faults import faults_in
 from hvgui.requests.health.report import HealthReport
@@ -51,7 +52,7 @@ class UnreadMorning(NamedTuple):
 
 def morning_of(named: str, on_progress: Progress, risks: LabRisks | None = None) -> Morning | UnreadMorning:
     """Check the end of a recording, an inventory or a sample. Raises LabError or InventoryError."""
-    record = load_cluster(named).cluster.record()
+    record = with_watched_past(load_cluster(named).cluster.record(), Path(named))
     world = new_world(record if risks is None else _with_risks(record, risks), _SEED)
     cluster = world.cluster
     if not has_read_a_node(cluster):
@@ -79,4 +80,4 @@ def _logged_kinds(cluster: Cluster, history: DatedIncidents) -> frozenset[str]:
 
 def _with_risks(record: ClusterRecord, risks: LabRisks) -> ClusterRecord:
     risks.check_cluster(record.name)
-    return replace(record, accepted_risks=risks.accepted)
+    return replace(record, accepted_risks=record.accepted_risks.plus(risks.accepted))

@@ -7,9 +7,11 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.watched_past import BackupRhythm
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.gaps import open_gaps_on
 from hvgui.cluster.rules.vms.protection import (
+    DAY_SECONDS,
     RECENT_BACKUP_SECONDS,
     age_text,
     is_shared_vhdx,
@@ -20,12 +22,15 @@ from hvgui.requests.findings.parts import INFO, WARNING, of_vm, on_vm, one_if_ma
 from hvgui.requests.findings.vm_files import damaged_chain, leftover_files
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
+_LATE_SECONDS = DAY_SECONDS // 2
+_CHECK_ITS_JOB = "Check its job in your backup program, or accept the risk if its replica or its guest is backed up."
+
 
 def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the backups and disk chains of an imported cluster."""
     vms = [vm for vm in cluster.vms.values() if vm.can_run]
     in_use = _vms_in_use(cluster)
-    yield from _old_backup_findings(in_use)
+    yield from _old_backup_findings(cluster, in_use)
     yield from filter(None, map(damaged_chain, cluster.vms.values()))
     yield from one_if_many(
         (leftover_files(cluster, vm) for vm in vms if not vm.protection.is_fragile),
@@ -64,9 +69,34 @@ def _has_recent_backup(vms: Sequence[VirtualMachine]) -> bool:
     return any(age <= RECENT_BACKUP_SECONDS for _, age in _backup_ages(vms))
 
 
-def _old_backup_findings(vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
-    overdue = [(vm, age) for vm, age in _backup_ages(vms) if age > RECENT_BACKUP_SECONDS]
-    if overdue and not _has_recent_backup(vms):
+def _rhythm_of(cluster: Cluster, vm: VirtualMachine) -> BackupRhythm | None:
+    """A silent node's VMs keep the backup times of its last answer, which say nothing about last night."""
+    past = cluster.readings.watched
+    if past is None or cluster.nodes[vm.owner].unanswered_since_ns is not None:
+        return None
+    return past.backups.get(vm.guid.lower())
+
+
+def _missed_backup_finding(vm: VirtualMachine, age_seconds: int, rhythm: BackupRhythm) -> HealthFinding | None:
+    if age_seconds <= rhythm.longest_gap_seconds + _LATE_SECONDS:
+        return None
+    days = round(rhythm.common_gap_seconds / DAY_SECONDS)
+    how_often = "every day" if days <= 1 else f"every {days} days"
+    consequence = f"It usually gets one {how_often}. The last was {age_text(age_seconds)} ago."
+    return on_vm("old-backup", vm, WARNING, f"{vm.name} has missed its backup", consequence, _CHECK_ITS_JOB)
+
+
+def _old_backup_findings(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    """A missed backup and an old one are one kind, because the one becomes the other when its rhythm is forgotten."""
+    missed = []
+    overdue = []
+    for vm, age in _backup_ages(vms):
+        if (rhythm := _rhythm_of(cluster, vm)) is None:
+            if age > RECENT_BACKUP_SECONDS:
+                overdue.append((vm, age))
+        elif finding := _missed_backup_finding(vm, age, rhythm):
+            missed.append(finding)
+    if overdue and not missed and not _has_recent_backup(vms):
         yield HealthFinding(
             "no-recent-backup",
             WARNING,
@@ -80,19 +110,15 @@ def _old_backup_findings(vms: Sequence[VirtualMachine]) -> Iterator[HealthFindin
         return
     consequence = "Other VMs have recent backups. A restore would lose all changes since."
     findings = [
-        on_vm(
-            "old-backup",
-            vm,
-            WARNING,
-            f"{vm.name}'s last backup is {age_text(age)} old",
-            consequence,
-            "Check its job in your backup program, or accept the risk if its replica or its guest is backed up.",
-        )
+        on_vm("old-backup", vm, WARNING, f"{vm.name}'s last backup is {age_text(age)} old", consequence, _CHECK_ITS_JOB)
         for vm, age in overdue
     ]
     title = "{vms} have had no backup for over a week"
+    if missed:
+        title = "{vms} have missed their backups"
+        consequence = "A restore would lose all changes since their last ones."
     advice = "Check their jobs in your backup program."
-    yield from one_if_many(findings, title, consequence, advice)
+    yield from one_if_many([*missed, *findings], title, consequence, advice)
 
 
 def _inconsistent_backup_finding(vm: VirtualMachine) -> HealthFinding | None:

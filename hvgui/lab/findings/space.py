@@ -52,7 +52,15 @@ from hvgui.requests.findings.parts import (
     on_vm,
     some_vms,
 )
-from hvgui.requests.findings.volumes import full_cluster_disk, full_drive, full_volume, gain_text, more_space_fix
+from hvgui.requests.findings.volumes import (
+    deciding_rise,
+    full_cluster_disk,
+    full_drive,
+    full_volume,
+    gain_text,
+    more_space_fix,
+    vm_behind,
+)
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 from hvgui.requests.migration.move_outcomes import left_behind_text
 from hvgui.requests.migration.moved_parts import part_names
@@ -150,6 +158,8 @@ def _volume_space_finding(
     finding = full_volume(cluster, volume)
     if finding is None:
         return _rising_volume_finding(cluster, volume, rise) if rise else None
+    if evidence.plans_fixes and (cure := _cure_of_recent_rise(cluster, volume)):
+        return replace(finding, fix=cure)
     if not evidence.plans_fixes or is_only_short_by_writing(cluster, StoragePlace(volume.id)):
         return finding  # The fixes below make room for the growth that a history shows.
     growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
@@ -166,6 +176,26 @@ def _volume_space_finding(
         vm_names = some_vms(cluster, [old.vm.id for old in old_sets])
         details.append(f"{in_terms_of(cluster.profile, 'Old snapshots')} of {vm_names} take {size}.")
     return replace(finding, fix=fix, details=tuple(details))
+
+
+def _cure_of_recent_rise(cluster: Cluster, volume: Volume) -> HealthFix | None:
+    """More space would only buy days, so the fix for a rise goes to its cause."""
+    rise = deciding_rise(cluster, StoragePlace(volume.id))
+    if rise is None:
+        return None
+    vm = vm_behind(cluster, rise)
+    if vm is None:
+        return HealthFix(f"{_FIND_CAUSE} Until then, extend {volume.name}.")
+    checkpoints = shown(vm.snapshots)
+    if not rise.is_in_checkpoint or len(checkpoints) != 1 or vm.protection.is_fragile:
+        what = "needs its checkpoints" if rise.is_in_checkpoint else "should write so much"
+        return HealthFix(f"Find out whether {vm.name} {what}. Until then, extend {volume.name}.")
+    (checkpoint,) = checkpoints
+    advice = f"Delete the checkpoint '{checkpoint.name}' of {vm.name}"
+    question = f"{advice}? On the real cluster, that can't be undone."
+    if _is_of_backup(checkpoint):
+        question += " Make sure that no backup is running."
+    return offered(cluster, "Delete checkpoint", f"{advice}.", [DeleteSnapshot(vm.id, checkpoint.id)], question)
 
 
 def _left_paused_findings(

@@ -7,11 +7,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import AcceptedCauses, CapacityQuestion
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.rules.health.error_keys import find_accepted_note
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.findings.parts import CRITICAL, vms_of
 from hvgui.requests.health.report import HealthFinding
+from hvgui.requests.health.risks import accepted_note
 
 
 def with_accepted_causes(
@@ -26,7 +26,7 @@ def with_accepted_causes(
     for finding in findings_of(evidence):
         if finding.urgency is not Urgency.ON_FAILURE:
             continue
-        if find_accepted_note(cluster, finding.key, finding.severity.value) is not None:
+        if accepted_note(cluster, finding) is not None:
             accepted.append(finding)
         elif finding.severity is CRITICAL:
             still_open.append(finding)

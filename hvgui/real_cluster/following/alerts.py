@@ -183,4 +183,4 @@ class Alerts:
 
 
 def _look_at(record: ClusterRecord, accepted: AcceptedRisks, time_ns: int) -> HealthReport:
-    return first_look(Cluster(replace(record, accepted_risks=accepted)), time_ns)
+    return first_look(Cluster(replace(record, accepted_risks=record.accepted_risks.plus(accepted))), time_ns)

@@ -54,7 +54,7 @@ class ConfigurationWatch:
             if guid in reported and vm.id not in unread:
                 self._disks[guid] = vm.disks
                 for sentence in _disk_sentences(vm, before.get(guid, vm.disks)):
-                    yield SeenChange(time_ms, Change.CONFIGURATION, guid, vm.name, sentence=sentence)
+                    yield SeenChange(time_ms, Change.CONFIGURATION, guid, vm.name, sentence=sentence, fact="disks")
             elif guid in before:
                 self._disks[guid] = before[guid]
 
@@ -66,7 +66,7 @@ def _with_earlier_facts(facts: ClusterFacts, before: ClusterFacts) -> ClusterFac
 
 
 def _seen_change(change: InventoryChange, guids: dict[str, str], time_ms: int) -> SeenChange:
-    seen = SeenChange(time_ms, Change.CONFIGURATION, sentence=str(change))
+    seen = SeenChange(time_ms, Change.CONFIGURATION, sentence=str(change), fact=change.fact)
     if change.what == "VM":
         return replace(seen, vm=guids.get(change.name, ""), vm_name=change.name)
     if change.what == "node":

@@ -11,10 +11,10 @@ from itertools import count
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.gaps import GapCause, ReportedFault, Topic
-from hvgui.cluster.records.past_readings import ClusterAsRead
 from hvgui.cluster.records.tasks import KEPT, EndedTask, Operations, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
@@ -31,6 +31,7 @@ from hvgui.exchange.recording.events import (
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.lab.importing.highest_demands import HighestDemands
 from hvgui.lab.importing.present_state import with_reading
+from hvgui.lab.importing.watched_past import without_import_snapshot
 from hvgui.lab.incidents.log_faults.faults import with_faults
 from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob, MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock, with_first_day
@@ -39,6 +40,7 @@ from hvgui.real_cluster.following.drained_vms import DrainedVms
 from hvgui.real_cluster.following.failed_queries import FailedQueryWatch
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
 from hvgui.real_cluster.following.known_cluster import KnownCluster, merged
+from hvgui.real_cluster.following.live_past import LivePast
 from hvgui.real_cluster.following.narration import Narrator
 from hvgui.real_cluster.following.read_times import ReadTimes
 from hvgui.real_cluster.following.seen_changes import ChangeWatch
@@ -114,6 +116,9 @@ class Follower:
 
         They count from the next reading on.
         """
+        self.past: LivePast | None = None
+        """What Health needs of the earlier readings. None: a moment of the past is shown."""
+        self.accepted_risks = AcceptedRisks()
         self.source_reads_new_vms = False
         """Whether the source reads the settings of each new VM by itself, so that none needs a full reading."""
         self._forecaster = forecaster
@@ -164,7 +169,7 @@ class Follower:
         """
         record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
         self._highest_demands.add_full_reading(record)
-        self.configuration = _without_import_snapshot(record)
+        self.configuration = without_import_snapshot(record)
         self.narrator.is_standalone = record.is_standalone
         self._pending_changes += self._configuration_watch.changes(imported, time_ms)
         self._read_times.note(extent, time_ms)
@@ -210,6 +215,9 @@ class Follower:
         record = self.drained_vms.noted_in(record)
         self._highest_demands.add_reading(reading)
         record = self._highest_demands.note_in(record)
+        record = replace(record, accepted_risks=self.accepted_risks)
+        if self.past is not None:
+            record = self.past.added_to(record, reading)
         migrations = (job for job in self.work.jobs.values() if job.last.kind.is_migration)
         progress = tuple(self.narrator.progress(job, reading.time_ms) for job in migrations)
         has_new_gap = self._note_gaps(record)
@@ -319,14 +327,3 @@ def _changes_configuration(happening: RecordedEvent) -> bool:
         return happening.change in _CHANGES_NEEDING_FULL_READING
     is_job = isinstance(happening, JobOutcome) and happening.kind not in _JOBS_KEEPING_SETTINGS
     return is_job and happening.state is not TaskState.FAILED
-
-
-def _without_import_snapshot(record: ClusterRecord) -> ClusterRecord:
-    """Return the cluster without the snapshots of its state and its health findings at the import.
-
-    A lab uses those to point out problems that are only fixed in the lab. Here, they are fixed on the real cluster.
-    """
-    by_date = tuple(
-        replace(reading, packed=replace(reading.details(), health=None).packed()) for reading in record.readings.by_date
-    )
-    return replace(record, readings=replace(record.readings, by_date=by_date, as_read=ClusterAsRead()))

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.gaps import ReportedFault
@@ -24,6 +25,7 @@ from hvgui.real_cluster.following.forecasts import FixedForecasts
 from hvgui.real_cluster.following.known_cluster import merged
 from hvgui.real_cluster.following.last_known_values import without_answers
 from hvgui.real_cluster.following.live_calibration import LiveCalibration
+from hvgui.real_cluster.following.live_past import LivePast
 from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.night.watch import NightWatch
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
@@ -82,6 +84,7 @@ class LiveCluster(Present):
         forecaster = FixedForecasts(thread.calculate, lambda: thread.is_closed)
         self.follower = Follower(self.window_clock, self._ids, forecaster)
         self.follower.source_reads_new_vms = isinstance(source, VmSource)
+        self.follower.past = self._live_past = LivePast(self.window_clock.midnight_ms)
         self.calibration = LiveCalibration(self.follower, thread.calculate)
         self.night = NightWatch(recorded.last_night, self.follower, source, board, recorder.add_all)
         self._contact = ConnectionTimeout()
@@ -98,6 +101,7 @@ class LiveCluster(Present):
             self._apply_full_reading(full)
             return
         self.follower.continue_from(*self._past.ask(RecordedPast.last_known).result())
+        self._past.ask(lambda past: self._live_past.continue_from(past.recording)).result()
         self._apply_full_reading(full)
         events, ended = self.follower.add_recorded(self._past.ask(RecordedPast.latest_happenings).result())
         self._events.extend(events)
@@ -116,7 +120,9 @@ class LiveCluster(Present):
                 self._record_clock_changes()
                 self._apply_full_reading(full)
             case LogReading():
-                self._recorder.add_logs(self.logs.add(clock.convert_logs(message)))
+                logs = clock.convert_logs(message)
+                self._live_past.add_logs(logs.excerpts)
+                self._recorder.add_logs(self.logs.add(logs))
             case LightReading():
                 reading = clock.convert_light(message)
                 self._record_clock_changes()
@@ -145,6 +151,9 @@ class LiveCluster(Present):
             self._board.change(why_settings_unread="")
         self.calibration.after_full_reading()
         self._recorder.add(configuration)
+        # The reading of one VM has nothing new on the others, and a step waits for it.
+        if self._past.recorded is not None and (full.extent is None or not full.extent.vms):
+            self._past.ask(lambda past: self._live_past.read_inventories(past.recording)).result()
 
     def _apply_light_reading(self, reading: LightReading, *, is_real: bool) -> Update | None:
         """Pass a light reading to the follower, the incidents, the recording, the status and the night, in that order.
@@ -157,6 +166,7 @@ class LiveCluster(Present):
             reading = replace(reading, time_ms=max(reading.time_ms, follower.last.reading.time_ms + 1))
         elif not reading.cluster_answers:
             return None
+        follower.accepted_risks = self.risks.read()
         update = follower.on_light_reading(reading)
         if is_real:
             self._contact.on_reading(reading.time_ms)
@@ -204,6 +214,7 @@ class LiveCluster(Present):
         if self.incidents is not None:
             self.incidents.on_step(record)
         self.calibration.on_step(record)
+        self._live_past.add_step(record)
         if not self._recorder.is_open:
             return self._recorder.why_not_recording or f"{self.name} isn't being recorded."
         self._recorder.add(record)
@@ -233,6 +244,10 @@ class LiveCluster(Present):
             return None
         now_ms = self.recording_clock.now_ms()
         return now_ms if now_ms - self._contact.last_ms > LOST_AFTER_MS else None
+
+    def use_risks(self, risks: AcceptedRisks) -> None:
+        if (last := self.follower.last) is not None:
+            self.follower.last = replace(last, record=replace(last.record, accepted_risks=risks))
 
     def use_faults(self, faults: Sequence[ReportedFault]) -> bool:
         self.follower.logged_faults = faults  # They count from the next reading on.

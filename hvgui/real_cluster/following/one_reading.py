@@ -1,5 +1,6 @@
 """Gets today's reading for a report: from a program that records the cluster, or else by following it for a moment."""
 
+import shutil
 import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
@@ -15,6 +16,7 @@ from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.locks import has_writer
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rewriting import copy_recording
+from hvgui.exchange.recording.risk_file import risks_path
 from hvgui.exchange.recording.samples import HOUR_MS
 from hvgui.exchange.recording.source import ReadingOrigin, ReadingSource
 from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS, StateChanges
@@ -49,6 +51,8 @@ def todays_reading(source: ReadingSource, recording: Path | None, on_step: OnSte
             followed, path = path, Path(folder) / path.name
             with suppress(RecordingError):
                 copy_recording(followed, path)
+            with suppress(OSError):
+                shutil.copyfile(risks_path(followed), risks_path(path))
         last_read = last_answer(path)
         why = _OneReading(source, path).read(on_step)
         yield UnreadMorning(source.origin.cluster, why, last_read) if why else path

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import ReportedFault
 from hvgui.cluster.results.watched_night import WatchedNight
@@ -14,11 +15,13 @@ from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
+from hvgui.lab.importing.watched_past import PastWatch, with_past
 from hvgui.lab.incidents.log_faults.faults import with_faults
 from hvgui.lab.messages.frames import Pace
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.followed_incidents import FollowedIncidents
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
+from hvgui.real_cluster.following.followed_risks import FollowedRisks
 from hvgui.real_cluster.following.past import Moment, RecordedPast
 from hvgui.real_cluster.following.past_reader import PastReader
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -59,6 +62,7 @@ class Present(ABC):
         self.logs = recorded.logs
         self.incidents: FollowedIncidents | None = None
         """Only a window and alerts need them, so they aren't looked for until `watch_incidents`."""
+        self.risks = FollowedRisks(recorded.path, origin.cluster)
         self._ids = StableIds()
         self._recorded = recorded
         board.change(cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time)
@@ -88,6 +92,10 @@ class Present(ABC):
         return None
 
     @abstractmethod
+    def use_risks(self, risks: AcceptedRisks) -> None:
+        """Put the risks that have just been written into `moment`."""
+
+    @abstractmethod
     def use_faults(self, faults: Sequence[ReportedFault]) -> bool:
         """Add the faults that were found in the logs, and return whether that has changed `moment` already."""
 
@@ -101,7 +109,11 @@ class OpenedRecording(Present):
             super().__init__(recording.origin, RecordedSoFar.of(recording, path), board, past)
             about_loads = recording.about_old_loads
         self._moment = past.ask(lambda opened: opened.moment(opened.end_ns)).result()
-        self._configuration = self._moment.opening.record
+        record = self._moment.opening.record
+        watch = past.ask(lambda opened: PastWatch.of_recording(opened.recording)).result()
+        record = with_past(record, watch.past_of(record.vms, self.window_clock.midnight_ms))
+        self._configuration = replace(record, accepted_risks=self.risks.read())
+        self._show(self._configuration)
         about_damage = past.ask(lambda opened: opened.recording.notice).result()
         board.notice = f"{about_damage} {about_loads}".strip()
         board.change(read_ns=self.now_ns())
@@ -119,6 +131,11 @@ class OpenedRecording(Present):
         if not faults:
             return False
         # No further reading will bring them.
-        opening = self._moment.opening
-        self._moment = replace(self._moment, opening=replace(opening, record=with_faults(opening.record, faults)))
+        self._show(with_faults(self._moment.opening.record, faults))
         return True
+
+    def use_risks(self, risks: AcceptedRisks) -> None:
+        self._show(replace(self._moment.opening.record, accepted_risks=risks))
+
+    def _show(self, record: ClusterRecord) -> None:
+        self._moment = replace(self._moment, opening=replace(self._moment.opening, record=record))

@@ -21,8 +21,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.joined_logs import excerpts_until
+from hvgui.cluster.rules.health.error_keys import find_earlier_risks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.access_errors import is_surely_this_computer
@@ -30,6 +32,7 @@ from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.locks import HeldByReportError
 from hvgui.exchange.recording.source import ClockSet, Connecting, ReadingSource, SourceMessage
 from hvgui.lab.forecasts.forecast_pool import Work
+from hvgui.lab.health.recorded_changes import RecordedChange, changes_in
 from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.lab.importing.recorded import with_recorded_logs
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
@@ -52,6 +55,7 @@ from hvgui.real_cluster.following.session_recorder import RecordingPlace, Sessio
 from hvgui.real_cluster.following.session_thread import SessionThread, submit_or_cancel
 from hvgui.real_cluster.following.status_board import StatusBoard, StatusMessage
 from hvgui.real_cluster.following.window_feed import ShownState, WindowFeed
+from hvgui.requests.health.risks import AcceptRisk
 
 WAITING_FOR_REPORT = "Waiting for a report that is using the recording"
 
@@ -291,11 +295,31 @@ class FollowedSession(ClusterSession):
 
     def change_night(self, change: Callable[[NightWatch], None]) -> Future[None]:
         """Tell the watch of patch nights what the user has decided. The future may hold a LabError."""
+        return self._run_on_thread(lambda: change(self.live.night))
+
+    def accept_risk(self, request: AcceptRisk) -> Future[None]:
+        """Accept a finding or reopen it, for all that read the recording. The future may hold a LabError."""
+
+        def accept() -> None:
+            present = self.present
+            # Another program may have changed the file since the last poll.
+            cluster = Cluster(replace(present.moment().opening.record, accepted_risks=present.risks.read()))
+            if refusals := [problem for problem in request.check(cluster) if problem.code != "nothing-to-do"]:
+                raise LabError(refusals[0].message)
+            risks = request.risks_after(cluster.accepted_risks, find_earlier_risks(cluster, request.finding))
+            present.risks.write(risks)
+            present.use_risks(risks)
+            if self._listener is None:
+                self.window.send_risks(present)
+
+        return self._run_on_thread(accept)
+
+    def _run_on_thread(self, work: Callable[[], None]) -> Future[None]:
         answer: Future[None] = Future()
 
         def run() -> None:
             try:
-                change(self.live.night)
+                work()
             except LabError as error:
                 fail_future(answer, error)
             else:
@@ -371,6 +395,13 @@ class FollowedSession(ClusterSession):
         if self.past.recorded is None:
             return submit_or_cancel(self._reader, lambda: UnknownMoment("it isn't being recorded"))
         return self.past.ask(lambda past: reading_before_outage(past, question.account))
+
+    def changes_since(self, since_ns: int) -> Future[tuple[RecordedChange, ...]]:
+        """Return what has changed from a moment up to the one that is shown. The future may hold a LabError."""
+        until_ns = self.window.shown.time_ns
+        return self.past.ask(
+            lambda past: changes_in(past.recording, past.clock.in_ms(since_ns), past.clock.in_ms(until_ns))
+        )
 
     def figures(self, from_ns: int, to_ns: int, branch: int | None = None) -> Future[FigureHistory]:
         record, shown_ns = self.window.shown

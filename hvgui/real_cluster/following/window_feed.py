@@ -80,6 +80,12 @@ class WindowFeed:
             self._set_shown(present.moment())
             self._outbox.publish(present.now_ns(), present.pace, Changes((self.shown.record.gaps,)))
 
+    def send_risks(self, present: Present) -> None:
+        """Send the accepted risks, which have changed without a reading."""
+        if not self.is_in_past:
+            self._set_shown(present.moment())
+            self._outbox.publish(present.now_ns(), present.pace, Changes((self.shown.record.accepted_risks,)))
+
     def send_time(self, present: Present) -> None:
         """Keep the window's clock running between readings."""
         if self.is_in_past:

@@ -80,6 +80,8 @@ class HealthFinding(msgspec.Struct, frozen=True):
     """The questions whose answers the finding can change. They come from its entry in the catalogue."""
     endangers_instead: tuple[RequestAction, ...] | None = None
     """For a case that differs from the others of its row, such as a team that has a link left."""
+    object_keys: tuple[str, ...] = ()
+    """What accepting it would cover, as later readings know those objects. Only findings in a report have them."""
 
     @property
     def endangers(self) -> tuple[RequestAction, ...]:

@@ -61,11 +61,12 @@ CHECKS = (
         why_silent="A file whose checkpoints weren't read is most likely an ordinary checkpoint.",
     ),
     HealthCheck(
-        "No recent backup",
+        "Missed backup, or no recent one",
         ("no-recent-backup", "old-backup"),
         (Topic.BACKUPS,),
         validate=None,
-        remark="After a week, if your backup program has ever reported one to Hyper-V",
+        remark="After a week, if your backup program has ever reported one to Hyper-V. With a recording, half a day "
+        "after the VM's longest usual gap, weekends included.",
         why_silent="No job uses a backup. It only matters when data has to be restored.",
     ),
     HealthCheck(

@@ -8,7 +8,7 @@ Replications that share a finding have all their VMs in its key, and each stays 
 """
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from datetime import UTC, datetime, timedelta
 
 from hvgui.cluster.cluster import Cluster, remembered
@@ -58,10 +58,10 @@ def is_dismissed(cluster: Cluster, fault: ReportedFault) -> bool:
     return any(risks.covers(risk.key, severity) for risk in _find_risks_of_fault(cluster, fault))
 
 
-def find_accepted_note(cluster: Cluster, key: str, severity: str) -> str | None:
+def find_accepted_note(cluster: Cluster, key: str, severity: str, objects: Collection[str] = ()) -> str | None:
     """Return the note with which any finding was accepted, also under earlier keys. None: the finding is open."""
     risks = cluster.accepted_risks
-    note = risks.note_for(key, severity)
+    note = risks.note_for(key, severity, objects)
     if note is not None:
         return note
     earlier = find_earlier_risks(cluster, key)

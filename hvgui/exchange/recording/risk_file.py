@@ -1,0 +1,45 @@
+"""The accepted risks of a followed cluster, in a private file beside its recording.
+
+A recording has one writer, so the window can't add to one that `hvgui follow` holds. Any program may replace this file.
+"""
+
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.records.accepted_risks import AcceptedRisks
+from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.replacing import any_file
+from hvgui.exchange.recording.errors import RecordingError
+
+
+class _StoredRisks(msgspec.Struct, frozen=True):
+    cluster: str
+    """The file can outlive its recording, and another cluster's findings have the same keys."""
+    accepted: AcceptedRisks
+
+
+def risks_path(recording: Path) -> Path:
+    """Return the file that has the accepted risks of a recording's cluster."""
+    return recording.with_name(f"{recording.name}-risks")
+
+
+def load_risks(recording: Path, cluster: str) -> AcceptedRisks:
+    """Return the accepted risks. A file that can't be read has none, so that it hides no finding."""
+    try:
+        stored = msgspec.json.decode(risks_path(recording).read_bytes(), type=_StoredRisks)
+    except OSError, ValueError, msgspec.DecodeError:
+        return AcceptedRisks()
+    return stored.accepted if stored.cluster.casefold() == cluster.casefold() else AcceptedRisks()
+
+
+def save_risks(recording: Path, cluster: str, risks: AcceptedRisks) -> None:
+    """Replace the accepted risks. Raises RecordingError."""
+    path = risks_path(recording)
+    content = msgspec.json.format(msgspec.json.encode(_StoredRisks(cluster, risks)))
+    try:
+        write_files_atomically({path: content}, Privacy.PRIVATE, any_file)
+    except OSError as error:
+        reason = (error.strerror or str(error)).lower()
+        raise RecordingError(f"Can't write {path}: {reason}. Check that you may write to its folder.") from None
