@@ -1,8 +1,8 @@
 """Set up hvgui on this machine and start it, or run its checks. Requires only Python 3.15.
 
 python3 packaging/bootstrap.py run [hvgui ARGUMENTS]          open the window
-python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run the tests, mypy, ruff and the import contracts
-python3 packaging/bootstrap.py test --all                     also run the tests that this leaves to CI and to a release
+python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run the quick tests, ruff and the import contracts
+python3 packaging/bootstrap.py test --all                     also run mypy, and the tests that this leaves to CI
 python3 packaging/bootstrap.py coverage [pytest ARGUMENTS]    run all tests and measure their coverage
 python3 packaging/bootstrap.py prepare [run|test]             only install what run or test needs
 

@@ -3,7 +3,6 @@
 import os
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from dev_setup import environment, system_packages
@@ -74,41 +73,23 @@ def run(arguments: list[str]) -> int:
 
 
 def test(arguments: list[str]) -> int:
-    """Run the checks and the tests of the center, or those that the arguments select. pytest's summary comes last."""
+    """Run the checks and the quick tests, or those that the arguments select. pytest's summary comes last."""
     virtual_env = prepare("test")
-    if arguments or os.environ.get("CI"):
-        has_passed = _test_after_checks(virtual_env, arguments)
+    python = str(virtual_env.python)
+    is_ci = bool(os.environ.get("CI"))
+    # The sources are compiled beside the checks. Otherwise each process of pytest would do that for itself.
+    if arguments or is_ci:
+        compile_sources = [python, "-m", "pytest", "--collect-only", "--quiet", *arguments]
+        # A path also selects its extended tests. Of two `-m`, pytest takes the last.
+        options = ["-m", "not thorough", *arguments] if arguments else []
     else:
-        has_passed = _test_beside_checks(virtual_env)
-    return 0 if has_passed else 1
-
-
-def _test_after_checks(virtual_env: Environment, arguments: list[str]) -> bool:
-    """Run tests that may end sooner than mypy, or whose failures nobody can repeat at once."""
-    python = str(virtual_env.python)
-    # A path also selects its extended tests. Of two `-m`, pytest takes the last.
-    selection = ["-m", "not thorough", *arguments] if arguments else []
-    # Collecting compiles the tests and the program. Otherwise each process of pytest would do that for itself.
-    collect = [python, "-m", "pytest", "--collect-only", "--quiet", *arguments]
-    is_code_sound = _check_code(virtual_env, meanwhile=collect)
-    return _pytest(python, selection) and is_code_sound
-
-
-def _test_beside_checks(virtual_env: Environment) -> bool:
-    """Run the tests of the center, without a core that waits for mypy."""
-    python = str(virtual_env.python)
-    with ThreadPoolExecutor(1) as thread:
-        is_code_sound = thread.submit(_check_code, virtual_env)
-        subprocess.run([python, "-m", "tests.harness.compile_sources"], cwd=ROOT, check=False)
+        compile_sources = [python, "-m", "tests.harness.compile_sources"]
         # pytest would take most of a minute to rewrite all assertions, so a failure shows its variables instead.
-        return _pytest(python, ["--assert=plain", "--showlocals"]) and is_code_sound.result()
-
-
-def _check_code(virtual_env: Environment, meanwhile: list[str] | None = None) -> bool:
-    failed = failed_checks(virtual_env, at_once=max(1, _processes()), meanwhile=meanwhile)
+        options = ["--assert=plain", "--showlocals"]
+    failed = failed_checks(virtual_env, max(1, _processes()), compile_sources, with_mypy=is_ci or "--all" in arguments)
     if failed:
         print_status(f"\nFAILED: {', '.join(failed)} (see above). The tests are still run, but the run has failed.")
-    return not failed
+    return 0 if _pytest(python, options) and not failed else 1
 
 
 def coverage(arguments: list[str]) -> int:

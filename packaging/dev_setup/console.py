@@ -3,7 +3,7 @@
 import shlex
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -33,13 +33,15 @@ def format_command(command: Sequence[object]) -> str:
     return shlex.join(str(part) for part in command)
 
 
-def run_with_progress(command: Sequence[str], shown: Sequence[str], log: Path, env: dict[str, str]) -> str | None:
-    """Run a verbose command, show the lines that start with one of `shown`, and write all lines to `log`.
+def run_with_progress(command: Sequence[str], stages: Mapping[str, str], log: Path, env: dict[str, str]) -> str | None:
+    """Run a verbose command, write its output to `log`, and print one line for each of its stages.
 
+    `stages` has that line by the beginning of the command's first line in the stage.
     Returns None on success, and otherwise its first error, since later ones usually follow from it.
     """
     log.parent.mkdir(parents=True, exist_ok=True)
     reason = None
+    coming = dict(stages)
     with (
         log.open("w", encoding="utf-8") as log_file,
         subprocess.Popen(
@@ -57,8 +59,9 @@ def run_with_progress(command: Sequence[str], shown: Sequence[str], log: Path, e
         assert process.stdout is not None  # noqa: S101  stdout is a pipe
         for line in process.stdout:
             log_file.write(line)
-            if line.lstrip().startswith(tuple(shown)):
-                print_status("  " + line.strip()[:150])
+            for beginning in list(coming):
+                if line.lstrip().startswith(beginning):
+                    print_status("  " + coming.pop(beginning))
             if reason is None and line.lstrip().startswith(("ERROR:", "E:", "Err:")):
                 reason = line.strip()
     return None if process.returncode == 0 else reason or "no error message"

@@ -11,7 +11,7 @@ from pathlib import Path
 from dev_setup.console import ROOT, SetupError, print_status, run_with_progress
 
 CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
-_PROGRESS_PREFIXES = ("Collecting", "Downloading", "Building", "Installing", "Successfully", "ERROR")
+_PIP_STAGES = {"Collecting": "Downloading the packages", "Installing collected": "Unpacking them"}
 
 
 @dataclass(frozen=True)
@@ -60,7 +60,7 @@ class Environment:
             command.append("--no-compile")
         command += ["-c", str(CONSTRAINTS), "-e", target]
         log = self.log_folder / "pip-install.log"
-        problem = run_with_progress(command, _PROGRESS_PREFIXES, log, os.environ | {"PYTHONUTF8": "1"})
+        problem = run_with_progress(command, _PIP_STAGES, log, os.environ | {"PYTHONUTF8": "1"})
         if problem is not None:
             raise SetupError(
                 f"pip couldn't install the dependencies ({problem}). Check that this machine can reach a package index "

@@ -33,44 +33,52 @@ SYSTEM_MODULES = (
 _IMPORT = re.compile(r"^ *(?:from \S+ import \([^)]*|from \S+ import .*|import .*)", re.MULTILINE)
 
 
-def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str] | None = None) -> list[str]:
-    """Run the checks beside each other, print what each one says, and return the titles of those that failed.
+def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str], *, with_mypy: bool) -> list[str]:
+    """Run the checks beside each other, print the result of each, and return the titles of those that failed.
 
-    `meanwhile`: a command for the core that would wait for mypy. Its result doesn't count.
+    `meanwhile`: a command for the core that would wait for them. Its result doesn't count.
     """
     python = str(virtual_env.python)
-
-    def mypy(system: str) -> list[str]:
-        return [python, "-m", "mypy", "--platform", system, "--cache-dir", f".mypy_cache/{system}"]
-
     # mypy takes as long as all the rest, so it starts first.
-    checks = {
-        f"mypy for {sys.platform}": mypy(sys.platform),
+    checks = _mypy_checks(python) if with_mypy else {}
+    checks |= {
         "ruff check": [python, "-m", "ruff", "check"],
         "ruff format --check": [python, "-m", "ruff", "format", "--check"],
         "lint-imports": [str(virtual_env.programs / "lint-imports"), "--no-logo"],
     }
-    if os.environ.get("CI"):
-        # Each system has code of its own, and a release needs all of them. The other files mean the same everywhere.
-        only_dependent = ["--follow-imports", "silent", *system_dependent_files(ROOT)]
-        others = (system for system in ("linux", "win32", "darwin") if system != sys.platform)
-        checks |= {f"mypy for {system}": [*mypy(system), *only_dependent] for system in others}
-    print_status(
-        "Checking the code with mypy, ruff and the import contracts. The first time, mypy takes a minute or two."
-    )
+    print_status("Checking the code. The first time, mypy takes a few minutes." if with_mypy else "Checking the code")
     failed = []
     with ThreadPoolExecutor(at_once) as threads:
         titles = {threads.submit(_run, command): title for title, command in checks.items()}
-        if meanwhile and at_once > 1:
+        if at_once > 1:
             threads.submit(_run, meanwhile)
         for check in as_completed(titles):
-            title = titles[check]
             finished = check.result()
-            print_heading(title)
-            print_status(finished.stdout.rstrip())
+            _print_result(titles[check], finished)
             if finished.returncode != 0:
-                failed.append(title)
+                failed.append(titles[check])
     return [title for title in checks if title in failed]
+
+
+def _mypy_checks(python: str) -> dict[str, list[str]]:
+    """Each system has code of its own, and a release needs all of them. The other files mean the same everywhere."""
+
+    def mypy(system: str) -> list[str]:
+        return [python, "-m", "mypy", "--platform", system, "--cache-dir", f".mypy_cache/{system}"]
+
+    only_dependent = ["--follow-imports", "silent", *system_dependent_files(ROOT)]
+    others = (system for system in ("linux", "win32", "darwin") if system != sys.platform)
+    of_others = {f"mypy for {system}": [*mypy(system), *only_dependent] for system in others}
+    return {f"mypy for {sys.platform}": mypy(sys.platform), **of_others}
+
+
+def _print_result(title: str, finished: subprocess.CompletedProcess[str]) -> None:
+    """A check that passes gets one line, unless it warns of something that somebody should mend."""
+    if finished.returncode == 0 and "warning" not in finished.stdout.lower():
+        print_status(f"  {title}: passed")
+    else:
+        print_heading(title)
+        print_status(finished.stdout.rstrip())
 
 
 def system_dependent_files(root: Path) -> list[str]:

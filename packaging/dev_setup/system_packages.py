@@ -10,7 +10,8 @@ from dev_setup.console import SetupError, format_command, is_interactive, print_
 from dev_setup.libraries import Library, missing
 
 _APT_LISTS = Path("/var/lib/apt/lists")
-_PROGRESS_PREFIXES = ("Setting up", "Get:", "E:", "Err:")
+_UPDATE_STAGES = {"Get:": "Reading the package lists"}
+_INSTALL_STAGES = {"Get:": "Downloading the packages", "Setting up": "Setting them up"}
 
 
 def install_missing(libraries: tuple[Library, ...], log_folder: Path, *, venv: bool) -> None:
@@ -52,11 +53,11 @@ def _apt_install(packages: list[str], log_folder: Path) -> None:
     # Progress and errors are recognized by their English prefixes.
     env = os.environ | {"DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
     if not any(_APT_LISTS.glob("*_Packages*")):
-        run_with_progress([*sudo, "apt-get", "update"], _PROGRESS_PREFIXES, log_folder / "apt-update.log", env)
-    problem = run_with_progress([*sudo, *install], _PROGRESS_PREFIXES, log_folder / "apt-install.log", env)
+        run_with_progress([*sudo, "apt-get", "update"], _UPDATE_STAGES, log_folder / "apt-update.log", env)
+    problem = run_with_progress([*sudo, *install], _INSTALL_STAGES, log_folder / "apt-install.log", env)
     if problem is not None:  # the lists may be older than the archive
-        run_with_progress([*sudo, "apt-get", "update"], _PROGRESS_PREFIXES, log_folder / "apt-update.log", env)
-        problem = run_with_progress([*sudo, *install], _PROGRESS_PREFIXES, log_folder / "apt-install.log", env)
+        run_with_progress([*sudo, "apt-get", "update"], _UPDATE_STAGES, log_folder / "apt-update.log", env)
+        problem = run_with_progress([*sudo, *install], _INSTALL_STAGES, log_folder / "apt-install.log", env)
     if problem is not None:
         command = format_command([*sudo, *install])
         raise SetupError(

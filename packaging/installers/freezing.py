@@ -41,7 +41,7 @@ def frozen() -> Path:
     command += ["--distpath", str(FROZEN.parent), "--workpath", str(BUILD / "pyinstaller")]
     variables = os.environ | {"HVGUI_ICONS": str(icon_folder), "HVGUI_VERSION": version(), "PYTHONHASHSEED": "1"}
     log = BUILD / "freeze.log"
-    reason = run_with_progress([*command, str(ROOT / "packaging" / "hvgui.spec")], ("ERROR",), log, variables)
+    reason = run_with_progress([*command, str(ROOT / "packaging" / "hvgui.spec")], {}, log, variables)
     if reason is not None:
         raise SetupError(f"PyInstaller failed ({reason}). The full output is in {log}.")
     _strip()
@@ -91,7 +91,7 @@ def environment() -> Path:
     command = [str(python), "-m", "pip", "install", "--disable-pip-version-check", "--progress-bar", "off"]
     command += ["-c", str(_PINS[0]), "-r", str(_PINS[1]), *dependencies()]
     log = BUILD / "freeze-environment.log"
-    reason = run_with_progress(command, ("Installing", "ERROR"), log, dict(os.environ))
+    reason = run_with_progress(command, {"Installing collected": "Unpacking the packages"}, log, dict(os.environ))
     if reason is not None:
         raise MissingToolError(f"pip couldn't install the build tools ({reason}). The full output is in {log}.")
     stamp.write_text(fingerprint, encoding="utf-8")

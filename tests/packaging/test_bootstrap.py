@@ -30,7 +30,7 @@ class Installer:
         self.commands: list[list[str]] = []
         self._answers = list(answers)
 
-    def __call__(self, command: list[str], _shown: object, _log: Path, _env: dict[str, str]) -> str | None:
+    def __call__(self, command: list[str], _stages: object, _log: Path, _env: dict[str, str]) -> str | None:
         self.commands.append(command)
         return self._answers.pop(0) if self._answers else None
 
@@ -313,12 +313,25 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     assert sorted(before) == sorted(["-m ruff check", "-m ruff format --check", "lint-imports", *mypy])
     assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -m not thorough -x"
     printed = capsys.readouterr().out
-    assert all(f"{words} said this" in printed for words in before)
+    for words in before:
+        assert (f"{words} said this" in printed) == bool(failing and failing in words)
+    assert printed.count(": passed") + printed.count(" said this") == len(before)
     checked.clear()
     monkeypatch.delenv("CI")
-    assert commands.main(["test"], "") == (0 if failing in ("win32", "darwin", "") else 1)
-    assert last.replace("-m not thorough -x", "--assert=plain --showlocals") in checked
-    assert [words for words in checked if "mypy" in words] == mypy[:1]
+    assert commands.main(["test"], "") == (0 if failing in ("linux", "win32", "darwin", "") else 1)
+    assert checked[-1] == last.replace("-m not thorough -x", "--assert=plain --showlocals")
+    assert [words for words in checked if "mypy" in words] == []
+    assert commands.main(["test", "--all"], "") == (1 if failing else 0)
+    assert sorted(words for words in checked if "mypy" in words) == sorted(mypy)
+
+
+def test_warning_of_a_check_that_passes_is_shown(
+    monkeypatch: pytest.MonkeyPatch, started: list[list[str]], capsys: pytest.CaptureFixture[str]
+) -> None:
+    said = "Warning: an option is deprecated."
+    monkeypatch.setattr(subprocess, "run", lambda command, **_: subprocess.CompletedProcess(command, 0, said))
+    assert commands.main(["test"], "") == 0
+    assert said in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(("cores", "processes"), [(None, "0"), (1, "0"), (2, "3"), (64, "4")])
@@ -398,13 +411,14 @@ def test_setup_uses_only_the_standard_library() -> None:
     assert imported - sys.stdlib_module_names == {"dev_setup"}
 
 
-def test_progress_is_shown_and_the_first_error_is_returned(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    talk = "print('noise'); print('Collecting numpy'); print('ERROR: no index'); raise SystemExit(1)"
+def test_each_stage_gets_one_line_and_the_log_gets_all(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    said = ["noise", "Collecting numpy", "  Downloading numpy", "Collecting rich", "ERROR: no index", "ERROR: later"]
+    talk = f"print(*{said}, sep=chr(10)); raise SystemExit(1)"
     log = tmp_path / "logs" / "pip.log"
-    problem = run_with_progress([sys.executable, "-c", talk], ("Collecting",), log, dict(os.environ))
+    problem = run_with_progress([sys.executable, "-c", talk], environment._PIP_STAGES, log, dict(os.environ))
     assert problem == "ERROR: no index"
-    assert capsys.readouterr().out == "  Collecting numpy\n"
-    assert log.read_text().splitlines() == ["noise", "Collecting numpy", "ERROR: no index"]
+    assert capsys.readouterr().out == "  Downloading the packages\n"
+    assert log.read_text().splitlines() == said
 
 
 def _pins() -> list[Requirement]:
