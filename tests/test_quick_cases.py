@@ -1,5 +1,6 @@
 """Which tests run when: a bare `pytest` runs the quick ones, and `quick_cases` leaves the other cases to CI."""
 
+import ast
 import os
 import re
 import subprocess
@@ -8,10 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.center_tests import CENTER, LEFT_TO_CI, is_extended
+from tests.harness.left_to_ci import LEFT_TO_CI
 from tests.harness.quick_cases import WHOLE_IN_CI
 
 TOP = Path(__file__).resolve().parents[1]
+SLOW = r"mark\.(thorough|extended)"
 CASES = """
 import pytest
 
@@ -89,33 +91,66 @@ def test_no_guard_has_moved_away_from_its_exception() -> None:
     assert [path for path in WHOLE_IN_CI if not (TOP / path).exists()] == []
 
 
+SCENE = "import pytest\n@pytest.mark.quick_cases('0')\n@pytest.mark.parametrize('n', [0, 1])\ndef test_scene(n): ..."
+NEW_FEATURE = """
+import pytest
+
+@pytest.fixture
+def real(): ...
+
+def test_rule(): ...
+
+def test_script(real): ...
+
+@pytest.mark.extended
+@pytest.mark.quick_cases("0")
+@pytest.mark.parametrize("n", [0, 1])
+def test_slow(n): ...
+"""
+EXTENDED = {"test_scene[0]", "test_script", "test_slow[0]"}
+THOROUGH = {"test_scene[1]", "test_slow[1]"}
+
+
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
-        pytest.param((), {"test_law"}, id="bare"),
-        pytest.param(("-m", "extended"), {"test_page[0]"}, id="extended"),
-        pytest.param(("-m", "release"), {"test_page[1]"}, id="release"),
-        pytest.param(("-m", "not thorough", "--all"), {"test_law", "test_page[0]", "test_page[1]"}, id="all"),
+        pytest.param((), {"test_rule"}, id="bare"),
+        pytest.param(("-m", "extended"), EXTENDED, id="extended"),
+        pytest.param(("-m", "release"), THOROUGH, id="release"),
+        pytest.param(("-m", "not thorough", "--all"), {"test_rule", *EXTENDED, *THOROUGH}, id="all"),
     ],
 )
 @pytest.mark.quick_cases("bare", "extended")
-def test_quick_tests_outside_the_center_are_extended_and_never_wait_for_a_release(
+def test_new_test_is_in_the_command_unless_it_is_slow_and_never_waits_for_a_release(
     tmp_path: Path, options: tuple[str, ...], expected: set[str]
 ) -> None:
-    page = "import pytest\n@pytest.mark.quick_cases('0')\n@pytest.mark.parametrize('n', [0, 1])\ndef test_page(n): ..."
-    for path, code in {"engine/test_laws.py": "def test_law(): ...", "stories/test_pages.py": page}.items():
+    for path, code in {"new_feature/test_rules.py": NEW_FEATURE, "stories/nodes/test_scenes.py": SCENE}.items():
         file = tmp_path / "tests" / path
         file.parent.mkdir(parents=True)
         file.write_text(code)
     assert set(re.findall(r"^tests/.*::(.*)", collected(tmp_path, "'2025'", *options), re.MULTILINE)) == expected
 
 
-def test_command_runs_tests_of_every_package() -> None:
-    files = [path.relative_to(TOP).as_posix() for path in (TOP / "tests").rglob("test_*.py")]
-    assert [start for start in CENTER if not any(file.startswith(start) for file in files)] == [], "moved or deleted"
-    assert {test.partition("::")[0] for test in LEFT_TO_CI} <= set(files), "moved or deleted"
-    folders = {"/".join(file.split("/")[1:-1][:2]) for file in files}
-    packages = {folder for folder in folders if folder and (TOP / "hvgui" / folder).is_dir()}
-    center = [file for file in files if not is_extended(file)]
-    untested = {package for package in packages if not any(file.startswith(f"tests/{package}/") for file in center)}
-    assert not untested, "Add a quick file of each to tests/harness/center_tests.py."
+def test_scenes_that_are_left_to_ci_exist_and_are_no_whole_package() -> None:
+    paths = [start.partition("::")[0] for start in LEFT_TO_CI]
+    assert [path for path in paths if not (TOP / path).exists()] == [], "moved or deleted"
+    packages = [path for path in paths if (TOP / "hvgui" / path.removeprefix("tests/")).is_dir()]
+    assert packages == [], "The tests of its rules would be left out too. Name its scenes, or mark them."
+
+
+def test_command_runs_tests_of_every_package_that_has_tests() -> None:
+    has_quick_test: dict[Path, bool] = {}
+    for path in (TOP / "tests").rglob("test_*.py"):
+        package = path.parent.relative_to(TOP / "tests")
+        if (TOP / "hvgui" / package).is_dir() and not has_quick_test.get(package):
+            has_quick_test[package] = _has_test_of_command(path)
+    untested = sorted(package.as_posix() for package, has_one in has_quick_test.items() if not has_one)
+    assert untested == [], "Give a rule of each a table test that isn't slow."
+
+
+def _has_test_of_command(path: Path) -> bool:
+    source = path.read_text(encoding="utf-8")
+    if path.relative_to(TOP).as_posix().startswith(LEFT_TO_CI) or re.search(rf"^pytestmark.*{SLOW}", source, re.M):
+        return False
+    tests = (node for node in ast.walk(ast.parse(source)) if getattr(node, "name", "").startswith("test_"))
+    return any(not re.search(SLOW, " ".join(map(ast.unparse, test.decorator_list))) for test in tests)

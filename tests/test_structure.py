@@ -31,6 +31,7 @@ def test_each_request_is_handled_in_the_file_of_the_same_name() -> None:
     assert misplaced == {}, "Put the request's `@handles` function into the file of the same name in engine/procedures."
 
 
+@pytest.mark.extended
 @pytest.mark.checklist
 def test_catalogue_imports_every_module_of_a_subject(imports: dict[str, set[str]]) -> None:
     """A module that it missed would define requests that a saved lab can't be decoded with."""

@@ -110,6 +110,7 @@ def test_other_kinds_of_numbers_give_the_same_lab(kind: Any, tmp_path: Path) -> 
     assert state(reopened(lived(kind), tmp_path)) == state(lived(int))
 
 
+@pytest.mark.extended
 def test_plan_with_options_from_a_table_leaves_a_lab_that_opens(lab: Lab, tmp_path: Path) -> None:
     options: Any = {"simultaneous_migrations": 4.0, "install_minutes": np.int64(1), "move_back": np.False_}
     options |= {"seeds": np.float64(1), "start": datetime.time(0, 1), "nodes": np.array(["NODE2"])}

@@ -23,6 +23,7 @@ def test_docstrings_have_examples() -> None:
     assert len(tests) >= 4
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "name", ["hvgui.cluster.results.brief", "hvgui.lab.forecasts.judge", "hvgui.requests.verdicts.margins"]
 )

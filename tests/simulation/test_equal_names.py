@@ -70,6 +70,7 @@ def test_vm_cannot_get_the_name_of_the_role_of_a_namesake(lab: Lab) -> None:
         lab.ask("rename-vm", vm="ERP", name=role)
 
 
+@pytest.mark.extended
 def test_command_line_takes_the_id(lab: Lab, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "grove.hvlab"
     lab.save(path)

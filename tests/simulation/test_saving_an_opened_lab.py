@@ -147,6 +147,7 @@ def test_history_stays_if_the_file_is_gone_and_the_lab_was_pickled(path: Path) -
     assert history < history_of(path)
 
 
+@pytest.mark.extended
 def test_undone_command_can_be_redone_until_the_program_goes_on(path: Path) -> None:
     with driven(path) as window:
         assert window.answer(window.session.undo()).accepted
@@ -166,6 +167,7 @@ def test_runbook_has_only_the_requests_of_the_program(path: Path) -> None:
     assert "Suspend-VM" not in text
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("1-r2-article.hvlab")
 @pytest.mark.parametrize("name", RELEASED)
 def test_released_lab_is_continued_and_backed_up(name: str, tmp_path: Path) -> None:

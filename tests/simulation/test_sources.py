@@ -108,6 +108,7 @@ def test_corrections_are_not_steps_of_a_runbook(tmp_path: Path) -> None:
     assert runbook.left_out == ("Correct the memory of NODE1: this only corrects what the lab knows.",)
 
 
+@pytest.mark.extended
 def test_new_reading_keeps_entered_values_unless_it_knows_them(tmp_path: Path) -> None:
     lab = Lab.inventory(saved(_with_gaps(with_history=True), tmp_path))
     _correct_everything(lab)
@@ -168,6 +169,7 @@ def test_calibration_survives_an_upgrade_but_its_accuracy_is_no_longer_claimed(t
     assert lab.sources()["migration speed"] == {"estimated": 1}
 
 
+@pytest.mark.extended
 def test_command_prints_the_table_that_programs_get(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = saved(measured_inventory(), tmp_path)
     command = ["inventory", str(path), "-o", str(tmp_path / "own.hvlab"), "--force"]

@@ -45,6 +45,7 @@ def test_timed_job_narrows_the_next_one_on_its_route(lab: Lab, job: str) -> None
     assert (after.low_seconds, after.seconds, after.high_seconds) == pytest.approx((70, 100, 175), rel=0.1)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("move-40")
 @pytest.mark.parametrize("megabytes_per_second", [40, 2000])
 @pytest.mark.parametrize("job", JOBS)
@@ -61,6 +62,7 @@ def test_entered_copy_narrows_every_job_on_its_drive(lab: Lab, job: str, megabyt
     assert after.high_seconds < 4 * after.low_seconds
 
 
+@pytest.mark.extended
 def test_one_drive_says_nothing_about_another(lab: Lab) -> None:
     before = range_of(lab, "zeros")
     lab.ask("enter-copy-time", drive="E:", size="100 GB", took="100 s")
@@ -81,6 +83,7 @@ def test_speeds_outlast_saving_a_correction_and_a_new_reading(lab: Lab, tmp_path
         assert learned == [("C:", (), 0), ("D:", (GIB,), 1), ("E:", (), 0)]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("job", [{}, {"job": "zeros"}], ids=["copy", "job"])
 def test_time_needs_one_place_that_the_lab_knows(lab: Lab, tmp_path: Path, job: dict[str, str]) -> None:
     def codes(lab: Lab, **place: str) -> list[str]:

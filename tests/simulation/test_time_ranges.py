@@ -70,6 +70,7 @@ def test_made_up_lab_has_one_time_and_an_exact_blackout() -> None:
         assert "or less" not in answer.message
 
 
+@pytest.mark.extended
 def test_copy_on_an_unknown_san_covers_the_published_speeds(lab: Lab) -> None:
     answer, size_bytes = moved(lab, Lab.forecast)
     assert answer.time_range.guess is Guess.STORAGE_SPEED
@@ -232,6 +233,7 @@ def test_timed_zeros_beat_all_that_was_entered(lab: Lab, seconds: int, has_odx: 
     assert time_range.ends_seconds == pytest.approx((0.7 * seconds, 1.75 * seconds), rel=0.01)
 
 
+@pytest.mark.extended
 def test_timed_job_does_not_narrow_another_route(lab: Lab) -> None:
     other_volume = lab.volumes[1].name
     before = (moved(lab)[0].time_range.ends_seconds, fixed_disk(lab, volume=other_volume).ends_seconds)
@@ -262,6 +264,7 @@ def test_job_of_another_size_says_less_and_a_short_one_nothing(lab: Lab, took: s
     assert time_range.is_too_wide is is_too_wide
 
 
+@pytest.mark.extended
 def test_earlier_copy_allows_for_faster_zeros_and_for_the_export_before_a_clone(lab: Lab) -> None:
     lab.ask("set-odx", san="SAN", supported=False)
     lab.ask("enter-copy-time", san="SAN", size="20 GB", took="200 s")

@@ -97,6 +97,7 @@ def test_moves_of_last_year_are_no_recent_record(tmp_path: Path) -> None:
     assert move_of(lab_of(with_past((BAD, BAD), 0, days_ago=300), tmp_path)).time_range.record == ""
 
 
+@pytest.mark.extended
 def test_good_record_does_not_shorten_a_long_blackout(tmp_path: Path) -> None:
     results = []
     for own_moves in ((), (USUAL, USUAL)):
@@ -109,6 +110,7 @@ def test_good_record_does_not_shorten_a_long_blackout(tmp_path: Path) -> None:
     assert results[0].time_range == results[1].time_range
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("other_moves", [0, 12])
 def test_unread_link_is_like_its_peers_and_stays_unknown(other_moves: int, tmp_path: Path) -> None:
     content = inventory(vm(0), vm(1), nodes=3, migrationEvents=with_past((), other_moves)["migrationEvents"])
@@ -124,6 +126,7 @@ def test_unread_link_is_like_its_peers_and_stays_unknown(other_moves: int, tmp_p
     assert time_range.high_seconds < 3 * time_range.low_seconds
 
 
+@pytest.mark.extended
 def test_network_of_which_no_link_was_read_promises_no_losses(tmp_path: Path) -> None:
     content = inventory(vm(0, vcpus=32, gib=128, CPUUsage=40))
     for host in content["hosts"]:

@@ -22,6 +22,7 @@ def lab(tmp_path: Path) -> Path:
     return path
 
 
+@pytest.mark.extended
 def test_vm_is_created_started_and_kept(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     values = ["name=WEB09", "node=HV02", "memory=2 GB", "volume=Volume1", "then_start=true"]
     assert main(["ask", str(lab), "new-vm", *values]) == 0
@@ -29,6 +30,7 @@ def test_vm_is_created_started_and_kept(lab: Path, capsys: pytest.CaptureFixture
     assert Lab.open(lab).vms["WEB09"].is_running
 
 
+@pytest.mark.extended
 def test_drain_is_awaited_and_reported_as_json(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["ask", str(lab), "drain-node", "node=HV01", "--json"]) == 0
     output = json.loads(capsys.readouterr().out)
@@ -42,6 +44,7 @@ def test_pattern_requests_each_vm_and_reports_refusals(lab: Path, capsys: pytest
     assert output.count("refused") == 2
 
 
+@pytest.mark.extended
 def test_tags_of_several_vms_are_changed(lab: Path) -> None:
     assert main(["ask", str(lab), "change-tags", "vm=SQL0*", "add=sql, 2nd floor", "remove=database"]) == 0
     vms = Lab.open(lab).vms
@@ -92,6 +95,7 @@ def test_invalid_arguments_give_one_error_and_change_nothing(
     assert lab.read_bytes() == before
 
 
+@pytest.mark.extended
 def test_refusal_by_an_affinity_rule_names_the_key_that_ignores_it(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

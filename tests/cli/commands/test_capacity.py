@@ -61,6 +61,7 @@ def test_bad_input_gets_a_sentence(capsys: Capture, arguments: list[str], words:
     assert words in capsys.readouterr().err
 
 
+@pytest.mark.extended
 def test_watcher_cancels() -> None:
     with pytest.raises(LabError, match="canceled"):
         Lab.load("april.json").capacity(watch=lambda share: share < 0.3)

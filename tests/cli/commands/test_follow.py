@@ -112,6 +112,7 @@ def test_text_tells_a_migration(followed: Followed) -> None:
     assert "Live migration of SQL01 to HV02 took 23 s" in lines[2]
 
 
+@pytest.mark.extended
 def test_json_has_each_reading_and_the_end_of_a_task(followed: Followed) -> None:
     readings = [json.loads(line) for line in followed(migration, "--json")[1]]
     tasks = [task for reading in readings for task in reading["tasks"]]
@@ -173,6 +174,7 @@ def test_computer_without_powershell_is_told_what_works(
     assert not list(tmp_path.glob("office*"))
 
 
+@pytest.mark.extended
 def test_full_disk_is_reported_once_and_the_cluster_is_still_followed(
     followed: Followed, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -38,6 +38,7 @@ def test_text_begins_with_the_answer_and_only_strict_fails(capsys: Capture) -> N
     assert cli.main(["health", "october.json", "--strict"]) == 0
 
 
+@pytest.mark.extended
 def test_json_has_the_findings_and_the_report_is_written_too(capsys: Capture) -> None:
     told = _json(capsys, "november.json", "--html", "out.html", code=1)
     first = told["findings"][0]

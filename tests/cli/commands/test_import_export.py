@@ -79,6 +79,7 @@ def test_look_option_describes_the_export(folder: Path, capsys: pytest.CaptureFi
     assert "  error      data.vhd of VM00 is missing. Copy its file back" in capsys.readouterr().out
 
 
+@pytest.mark.extended
 def test_several_clones_are_imported_in_one_command(
     lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -100,6 +101,7 @@ def test_several_clones_are_imported_in_one_command(
     assert verify(lab).agrees
 
 
+@pytest.mark.extended
 def test_deleted_vm_is_restored(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run("import", folder, lab, "--restore") == 2
     assert "already has the unique ID" in capsys.readouterr().err
@@ -111,6 +113,7 @@ def test_deleted_vm_is_restored(lab: Path, folder: Path, capsys: pytest.CaptureF
     assert (vm.guid, vm.name, vm.adapters, vm.owner) == (before.guid, before.name, before.adapters, NodeId(1))
 
 
+@pytest.mark.extended
 def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "vm.ovf").write_text(ovf_text(), encoding="utf-8")
     assert run("import", tmp_path / "vm.ovf", lab, "--network", "bridged=", "--generalised") == 0
@@ -177,6 +180,7 @@ def test_vm_that_is_not_off_is_not_exported(lab: Path, tmp_path: Path, capsys: p
     assert len(output) == 3
 
 
+@pytest.mark.extended
 def test_interrupt_cancels_the_command(
     lab: Path, folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

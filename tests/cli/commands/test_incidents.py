@@ -67,6 +67,7 @@ def test_lab_file_is_told_on_its_own_clock(capsys):
     assert Path("night.hvlab").read_bytes() == before
 
 
+@pytest.mark.extended
 def test_inventory_is_told_from_its_logs_and_isnt_quiet_without_them(crash, capsys):
     record, collected = crash.simulated.world.cluster.record(), datetime.fromisoformat("2026-11-02T10:09+01:00")
     with Recording.open(crash.path) as recording:

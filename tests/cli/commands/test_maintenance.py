@@ -75,6 +75,7 @@ def test_arguments_of_a_way_out_make_the_plan_fit(lab: str, capsys: Said) -> Non
     assert (code, better["fits_window"], better["options"]) == (0, True, late["ways_out"][0]["options"])
 
 
+@pytest.mark.extended
 def test_plan_that_cannot_work_has_no_duration_and_no_runbook(lab: str, tmp_path: Path, capsys: Said) -> None:
     code = main(["maintenance", lab, *QUICK, "--protect", TIED, "--runbook", str(tmp_path / "a.ps1"), "--json"])
     said = capsys.readouterr()
@@ -177,6 +178,7 @@ def test_rehearsal_in_python_does_what_the_plan_said(tmp_path: Path) -> None:
     assert plan.runbook().seconds == pytest.approx(plan.duration_seconds)
 
 
+@pytest.mark.extended
 def test_runbook_is_that_of_the_plan_without_its_simulated_failure() -> None:
     options = MaintenanceOptions(start="00:10", nodes=["NODE2", "NODE3"])
     tried = small_lab().plan_maintenance(seeds=1, **(options | {"stays_down": ["NODE2"]}))
@@ -197,12 +199,14 @@ def test_plan_ejects_an_iso_instead_of_leaving_out_its_node() -> None:
     assert f"DVD drive of {held.name}" in ejecting.report()
 
 
+@pytest.mark.extended
 def test_plan_names_the_fix_of_health_for_a_vm_that_cannot_move(capsys: Said, lab: str) -> None:
     _, plan = planned(capsys, lab, *QUICK)
     finding = next(finding for finding in plan["findings"] if finding["kind"] == "downtime")
     assert [cause["fix"] for cause in finding["fixes"]] == ["Make all nodes its possible owners."]
 
 
+@pytest.mark.extended
 def test_large_cluster_tells_its_first_night_before_the_answer(lab: str, capsys: Said, monkeypatch) -> None:
     monkeypatch.setattr("hvgui.cli.commands.maintenance._SLOW_FROM_VMS", 2)
     main(["maintenance", lab, *QUICK, "--json"])

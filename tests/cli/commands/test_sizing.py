@@ -36,6 +36,7 @@ def test_output_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: 
     assert len(record_of(out).vms) == 36
 
 
+@pytest.mark.extended
 def test_pool_is_planned_on_the_fewest_nodes(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "plan.hvlab"
     command = ["inventory", str(export), "-o", str(out), "--storage", "direct", "--memory", "1TB", "--force"]

@@ -181,6 +181,7 @@ def test_renamed_or_damaged_parent_is_protected_too(tmp_path: Path) -> None:
     assert run("create", damaged, "--size", "8 MB", "--force") == 2
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("ending", [".vhd", ".vhdx"])
 def test_middle_disk_is_only_merged_if_the_user_insists_and_the_named_command_repairs_the_chain(
     ending: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -81,6 +81,7 @@ def test_file_or_option_is_refused_with_the_reason(
     assert not (tmp_path / "plan.hvlab").exists()
 
 
+@pytest.mark.extended
 def test_totals_come_first_and_the_question_that_decides_is_named(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -22,6 +22,7 @@ def _without_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("no_proxy", HOST)
 
 
+@pytest.mark.extended
 def test_mail_has_names_as_text_and_the_page_attached() -> None:
     with MailServer().running() as server:
         assert Recipient(server.address, 1).deliver(MESSAGE) == ""

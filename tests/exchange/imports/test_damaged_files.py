@@ -23,6 +23,7 @@ def originals(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
     return intact_folders(tmp_path_factory.mktemp("originals"))
 
 
+@pytest.mark.extended
 def test_intact_folders_are_imported(originals: list[Path]) -> None:
     assert [check_import(folder) for folder in originals] == ["imported"] * 6
 
@@ -45,6 +46,7 @@ def test_randomly_damaged_input_is_handled_safely(
     shutil.rmtree(root)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("missing")
 @pytest.mark.parametrize("harm", HARMS, ids=lambda harm: harm.__name__.lstrip("_"))
 def test_each_kind_of_damage_on_each_format(originals: list[Path], tmp_path: Path, harm: object) -> None:

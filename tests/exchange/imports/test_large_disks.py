@@ -51,6 +51,7 @@ def written_pages(path: Path) -> dict[int, bytes]:
     return pages
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(os.name == "nt", reason="NTFS fills holes that nobody asked for")
 def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(),))))

@@ -346,6 +346,7 @@ def assert_refused(tmp_path: Path, name: str, content: bytes, sentence: str) -> 
     assert list(tmp_path.iterdir()) == [path]
 
 
+@pytest.mark.extended
 def test_missing_empty_and_incomplete_exports(tmp_path: Path) -> None:
     with pytest.raises(ImportRefusedError, match="longlong" if os.name == "nt" else "file name too long"):
         scan_for_vms(tmp_path / ("long" * 100))

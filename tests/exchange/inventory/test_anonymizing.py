@@ -155,6 +155,7 @@ def test_invalid_key_file_is_refused(tmp_path: Path) -> None:
         read_key(written(OURS, tmp_path))
 
 
+@pytest.mark.extended
 def test_gpus_and_domain_controllers_are_kept_but_gpu_names_are_not(tmp_path: Path) -> None:
     record = sample("todays-business")
     nodes = [replace(node, gpu_count=2, gpu_name="Apfel A2", gpu_partitions=4) for node in record.nodes]
@@ -204,6 +205,7 @@ MEASURED: Any = {
 }
 
 
+@pytest.mark.extended
 def test_a_name_survives_in_no_place_of_the_measurements(tmp_path: Path) -> None:
     value: Any = json.loads(json.dumps(MEASURED))
     for container, key in texts_in([value["samples"], value["history"], value["migrationEvents"]]):

@@ -156,12 +156,14 @@ def test_sections_with_arbitrary_content(value: dict[str, Any], tmp_path: Path) 
     outcome(json.dumps(value).encode(), tmp_path)
 
 
+@pytest.mark.extended
 @RELAXED
 @given(content=st.binary(max_size=200) | ANY_JSON.map(lambda value: json.dumps(value).encode()))
 def test_files_with_arbitrary_content(content: bytes, tmp_path: Path) -> None:
     outcome(content, tmp_path)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("utf-8")
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-16-be"])
 @RELAXED

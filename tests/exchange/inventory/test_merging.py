@@ -179,6 +179,7 @@ def test_reading_a_lab_again_keeps_a_silent_node_with_its_first_time(tmp_path, c
     assert "hvgui shows the hardware of ASH as read on" in capsys.readouterr().out
 
 
+@pytest.mark.extended
 def test_what_a_lab_has_only_assumed_does_not_become_last_known(tmp_path):
     first = later(realistic_inventory(), ": node")
     _, new = labs_of((first, later(first)), tmp_path)

@@ -120,6 +120,7 @@ def test_settings_are_told_if_both_files_have_them(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.extended
 def test_failed_query_of_a_vm_is_no_removal(tmp_path: Path) -> None:
     def with_iso(sections: Any) -> None:
         named(sections["vms"], "FILE01")["DvdDrives"] = [{"Path": "D:\\setup.iso"}]
@@ -237,6 +238,7 @@ def test_files_are_added_once_and_in_order(tmp_path: Path) -> None:
     assert len(lab.readings) == 4
 
 
+@pytest.mark.extended
 def test_new_reading_is_compared_with_the_last_one_before_it(tmp_path: Path) -> None:
     def read(day: str) -> Readings:
         return read_inventory(variant(tmp_path, collected=f"2026-{day}T08:00:00Z")).record.readings

@@ -142,6 +142,7 @@ def test_node_installations_round_trip(tmp_path: Path) -> None:
     assert after.nodes[1].installation == named_alike, "only the name that it lacks is that of its neighbor"
 
 
+@pytest.mark.extended
 def test_gpus_of_nodes_and_vms_round_trip(tmp_path: Path) -> None:
     before, replace = sample("todays-business"), msgspec.structs.replace
     node = replace(before.nodes[0], gpu_count=2, gpu_name="NVIDIA A2", gpu_partitions=4)

@@ -74,6 +74,7 @@ def decoded(path):
     return content
 
 
+@pytest.mark.extended
 def test_events_name_a_deleted_vm_as_the_rest_of_the_recording_does(source, tmp_path):
     anonymize_recording(source, tmp_path / "shared.hvrec")
     with Recording.open(tmp_path / "shared.hvrec") as shared:
@@ -82,6 +83,7 @@ def test_events_name_a_deleted_vm_as_the_rest_of_the_recording_does(source, tmp_
     assert (excerpt.node, excerpt.events[0].fields) == (removal.node, (removal.vm_name, removal.vm))
 
 
+@pytest.mark.extended
 def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):
     target, shares = tmp_path / "shared.hvrec", []
     assert "were skipped" in anonymize_recording(source, target, shares.append)
@@ -117,6 +119,7 @@ def test_names_agree_between_full_readings_light_ones_and_happenings(source, tmp
     assert [gap.topic for gap in new.gaps.gaps] == [gap.topic for gap in old.gaps.gaps]
 
 
+@pytest.mark.extended
 def test_canceled_or_refused_anonymizing_leaves_no_file(source, tmp_path):
     def stop(share):
         if share > 0.7:
@@ -131,6 +134,7 @@ def test_canceled_or_refused_anonymizing_leaves_no_file(source, tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.extended
 def test_collect_anonymizes_a_recording_with_an_existing_key(source, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     key = {"format": "hvgui-names", "originals": {"node042": "secret-node1"}}

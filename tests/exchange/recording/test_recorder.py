@@ -88,6 +88,7 @@ def _named(cluster, name):
     return cluster
 
 
+@pytest.mark.extended
 def test_full_disk_loses_nothing_and_recording_resumes(path):
     cluster = MadeUpReadings()
     recorded = list(cluster.during(600_000))
@@ -167,6 +168,7 @@ def test_unusable_places_are_explained(tmp_path):
         RecordingWriter.open(tmp_path / "none" / "a.hvrec", ReadingOrigin("C"))
 
 
+@pytest.mark.extended
 def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path, monkeypatch):
     # So that a few readings make a recorded year.
     monkeypatch.setattr(recorder_module, "LONG_GAP_MS", 400 * DAY_MS)

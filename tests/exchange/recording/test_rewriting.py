@@ -94,6 +94,7 @@ def pass_for_real(path):
             insert(connection, Row.of(row.table, row.key, row.payload.replace(key + yes, key + no), row.base))
 
 
+@pytest.mark.extended
 def test_cpu_usage_that_was_recorded_as_a_share_of_the_host_is_unknown(tmp_path):
     path = copied(tmp_path)
     pass_for_real(path)

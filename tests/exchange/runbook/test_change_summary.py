@@ -57,6 +57,7 @@ def test_line_is_a_change_unless_it_only_reads(line: str, changes: bool) -> None
     assert is_change(line) is changes
 
 
+@pytest.mark.extended
 @given(st.text())
 @example("a\nRemove-VM *")
 @example("a\r#> Stop-Computer \u2028 \x85 \t \x1b `")

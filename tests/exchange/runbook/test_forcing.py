@@ -110,6 +110,7 @@ def _sources_with_switches() -> Iterator[tuple[Path, str]]:
             yield file, "\n".join(map(code_of, text.splitlines()))
 
 
+@pytest.mark.extended
 def test_every_switch_in_the_source_is_listed_with_its_question() -> None:
     found = Counter[str]()
     unseen_files = set(_QUESTIONS_OF_FILES)

@@ -114,6 +114,7 @@ def test_cluster_at_the_limit_is_chosen_from_a_table_at_the_limit(
     assert listed == read(path)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("no dimension")
 @pytest.mark.parametrize(
     ("change", "is_early"),

@@ -142,6 +142,7 @@ def test_expanding_keeps_the_data(tmp_path: Path) -> None:
         expand(path, SIZE)
 
 
+@pytest.mark.extended
 def test_merge_into_a_new_disk_and_into_the_parent(tmp_path: Path) -> None:
     layers = [random_writes(seed, SIZE) for seed in (4, 5, 6)]
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, layers[0])

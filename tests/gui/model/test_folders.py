@@ -160,6 +160,7 @@ def _drop(window: MainWindow, vms: tuple[VmId, ...], on: Ref) -> None:
     QApplication.sendEvent(tree.viewport(), QDropEvent(place, move, data, left, none))
 
 
+@pytest.mark.extended
 def test_vms_are_dragged_into_a_folder_and_out_again(window: MainWindow, folders: Folders) -> None:
     web = folders.add_folder("Web")
     vms = tuple(ref.vm for ref in _vms(window, "WEB01", "WEB02"))
@@ -170,6 +171,7 @@ def test_vms_are_dragged_into_a_folder_and_out_again(window: MainWindow, folders
     assert "WEB01" in _below(window, SERVICES)
 
 
+@pytest.mark.extended
 def test_folders_are_dragged_into_folders_and_never_into_themselves(window: MainWindow, folders: Folders) -> None:
     outer, inner = folders.add_folder("Databases"), folders.add_folder("Test")
     model = _model(window)
@@ -210,6 +212,7 @@ def test_saved_search_shows_the_vms_that_match_now(
     assert "Turned off" not in _below(window, SERVICES)
 
 
+@pytest.mark.extended
 def test_filter_and_palette_find_folders_and_searches(window: MainWindow, folders: Folders) -> None:
     databases = folders.add_folder("Ledgers")
     folders.put([window.context.cluster.vms[_vms(window, "SQL01")[0].vm]], databases.number)
@@ -224,6 +227,7 @@ def test_filter_and_palette_find_folders_and_searches(window: MainWindow, folder
     assert [one.ref for one in found if isinstance(one, ObjectEntry)] == [Ref(Kind.SEARCH, 1), databases]
 
 
+@pytest.mark.extended
 def test_folders_are_restored_with_the_lab(
     window: MainWindow, folders: Folders, mock_session: MockSession, view: ClusterView
 ) -> None:
@@ -235,6 +239,7 @@ def test_folders_are_restored_with_the_lab(
     assert again.folder_of(window.context.cluster.vms[VmId(3)]) == databases.number
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "text",
     [

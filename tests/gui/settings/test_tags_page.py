@@ -42,6 +42,7 @@ def _click(qtbot: QtBot, dialog: SettingsWindow, tag: str) -> None:
     qtbot.mouseClick(ticks.viewport(), Qt.MouseButton.LeftButton, pos=QPoint(place.left() + 10, place.center().y()))
 
 
+@pytest.mark.extended
 def test_tags_that_only_some_vms_have_are_partially_checked(dialog: SettingsWindow) -> None:
     ticks = _ticks(dialog)
     states = {ticks.item(row).text(): ticks.item(row).checkState() for row in range(ticks.count())}
@@ -67,6 +68,7 @@ def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: SettingsWin
     }
 
 
+@pytest.mark.extended
 def test_untouched_partial_check_leaves_the_tag_unchanged(
     qtbot: QtBot, dialog: SettingsWindow, mock_session: MockSession
 ) -> None:

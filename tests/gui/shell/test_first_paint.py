@@ -90,6 +90,7 @@ def early(qtbot: QtBot, qapp: QApplication, monkeypatch: pytest.MonkeyPatch) -> 
     window.close()
 
 
+@pytest.mark.extended
 def test_window_looks_the_same_before_and_after_the_commands_are_loaded(early: MainWindow) -> None:
     before = early.grab().toImage()
     assert early.registry.actions
@@ -107,6 +108,7 @@ def test_action_is_created_once_and_only_when_it_is_needed(early: MainWindow) ->
     assert actions[min(waiting)] is first
 
 
+@pytest.mark.extended
 def test_shortcut_works_before_the_commands_are_loaded(qtbot: QtBot, early: MainWindow) -> None:
     qtbot.keyClick(early.focusWidget(), Qt.Key.Key_O, Qt.KeyboardModifier.ControlModifier)
     early.findChild(QFileDialog).reject()
@@ -130,6 +132,7 @@ def test_start_page_has_every_sample_with_its_title(early: MainWindow) -> None:
     assert titles == {f"welcome {one.name}": one.title for one in sample_infos()}
 
 
+@pytest.mark.extended
 def test_pages_of_health_and_capacity_are_not_built_with_the_lab(window: MainWindow) -> None:
     assert [window.findChild(kind)._page for kind in (HealthTab, CapacityTab)] == [None, None]
 

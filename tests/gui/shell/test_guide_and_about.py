@@ -164,6 +164,7 @@ def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
         assert labels <= texts, f"{path.name}: {sorted(labels - texts)}"
 
 
+@pytest.mark.extended
 def test_pages_are_turned_and_links_followed(qtbot: QtBot, guide: GuideWindow) -> None:
     text, pages = guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     assert text is not None and pages is not None
@@ -235,6 +236,7 @@ def test_search_keeps_only_matching_pages(qtbot: QtBot, guide: GuideWindow) -> N
         assert text.textCursor().selectedText().casefold() in (word.casefold(), word.split()[0].casefold())
 
 
+@pytest.mark.extended
 def test_about_names_every_part_with_version_and_licence(qtbot: QtBot) -> None:
     parent = QWidget()
     qtbot.addWidget(parent)

@@ -42,6 +42,7 @@ def test_back_returns_from_links_and_searches_by_button_key_and_mouse(qtbot: QtB
     assert not back.isEnabled()
 
 
+@pytest.mark.extended
 def test_search_says_when_it_finds_nothing_and_corrects_typos(guide: GuideWindow) -> None:
     search, found = guide.findChild(QLineEdit), guide.findChild(QLabel, "guide found")
     search.setText("xylophone")

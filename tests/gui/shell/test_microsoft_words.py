@@ -127,6 +127,7 @@ def _first_title(model: PaletteModel, typed: str) -> str:
     return "" if row is None else row.title
 
 
+@pytest.mark.extended
 def test_cmdlet_that_only_lists_leads_to_its_group(model: PaletteModel) -> None:
     assert _first_title(model, "Get-VM") == "Go to Virtual machines (Get-VM)"
     assert _first_title(model, "get-clustersharedvolume").startswith("Go to Cluster Shared Volumes")

@@ -176,6 +176,7 @@ def test_status_line_of_a_paused_node_offers_to_resume_it(
     assert [type(one).__struct_config__.tag for one in mock_session.submitted] == ["resume-node"]
 
 
+@pytest.mark.extended
 def test_unseen_events_are_counted_on_their_tab(
     window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -192,6 +193,7 @@ def test_unseen_events_are_counted_on_their_tab(
     assert activity._titles[1] == "Events"
 
 
+@pytest.mark.extended
 def test_filter_that_finds_nothing_offers_to_clear_it(qtbot: QtBot, window: MainWindow) -> None:
     assert window.panes is not None
     inventory = window.panes.inventory
@@ -203,6 +205,7 @@ def test_filter_that_finds_nothing_offers_to_clear_it(qtbot: QtBot, window: Main
     assert clear.isHidden()
 
 
+@pytest.mark.extended
 def test_enter_in_the_tree_moves_focus_to_the_page(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes = window.panes
@@ -235,6 +238,7 @@ def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, o
     assert window.focusWidget() is there[-1]
 
 
+@pytest.mark.extended
 def test_task_that_has_ended_has_the_menu_of_its_vm(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -363,6 +367,7 @@ def test_page_shows_tabs_only_if_it_has_several(window: MainWindow) -> None:
     assert {1, 2} <= counts
 
 
+@pytest.mark.extended
 def test_networks_opens_on_its_map(window: MainWindow) -> None:
     _reveal(window, Ref(Kind.NETWORKS))
     assert window.panes.details.shown_tab.objectName() == "map"

@@ -77,6 +77,7 @@ def test_the_log_leaves_the_loggers_as_they_were(tmp_path: Path) -> None:
     assert (ours.level, list(ours.handlers)) == before
 
 
+@pytest.mark.extended
 def test_report_on_a_real_cluster_has_no_names(qtbot: QtBot, app: Application, expect_log: Expectation) -> None:
     app.open_first("inherited-cluster")
     qtbot.waitUntil(lambda: app.window.panes is not None, timeout=20_000)
@@ -113,6 +114,7 @@ def test_a_report_has_all_four_parts(log: Log) -> None:
     assert "No problems were detected." in report_text((), (), None, hides_names=False)
 
 
+@pytest.mark.extended
 def test_faults_are_collected_in_a_report_that_only_the_user_opens(app: Application, expect_log: Expectation) -> None:
     with expect_log("Uncaught error"):
         for kind in (ZeroDivisionError, KeyError):
@@ -159,6 +161,7 @@ def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Appl
     dialog.close()
 
 
+@pytest.mark.extended
 def test_report_of_an_earlier_crash_is_offered_once(app: Application, log: Log, expect_log: Expectation) -> None:
     fault = "Fatal Python error: Segmentation fault"
     log.path.with_name("run-1-1.stack").write_text(f"hvgui 0.10.0\n{fault}\n")

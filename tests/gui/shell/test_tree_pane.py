@@ -110,6 +110,7 @@ def test_filter_explains_its_fields_and_shortens_its_hint(lone_pane: TreePane) -
     assert lone_pane.line.placeholderText() == "Filter"
 
 
+@pytest.mark.extended
 def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: TreePane) -> None:
     menu = inventory.new_vm.menu()
     titles = [action.text() for action in menu.actions()]
@@ -162,6 +163,7 @@ def test_groups_show_their_count_and_worst_color(lone_pane: TreePane, mock_sessi
     assert _state(lone_pane, Ref(Kind.SERVICES)) == ("25", Rating.BAD)
 
 
+@pytest.mark.extended
 def test_cluster_events_show_the_unread_count(
     window: MainWindow, inventory: TreePane, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -171,6 +173,7 @@ def test_cluster_events_show_the_unread_count(
     assert _state(inventory, Ref(Kind.EVENTS)) == ("1 error", Rating.BAD)
 
 
+@pytest.mark.extended
 def test_tree_without_a_cluster_shows_a_getting_started_hint(qtbot: QtBot, qapp: QApplication) -> None:
     window = MainWindow(Theme(qapp))
     qtbot.addWidget(window)
@@ -250,6 +253,7 @@ def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreeP
     assert inventory.tree.y() == top
 
 
+@pytest.mark.extended
 def test_rows_are_laid_out_and_changed_without_a_call_to_python_for_each(inventory: TreePane) -> None:
     model, tree = inventory._model, inventory.tree
     root = model.index(0, 0)
@@ -279,6 +283,7 @@ def test_vm_dropped_on_another_vm_goes_to_its_node_or_folder(inventory: TreePane
     assert folders.folder_of(vms[VmId(0)]) == folder
 
 
+@pytest.mark.extended
 def test_only_rows_that_look_different_are_repainted(window: MainWindow, inventory: TreePane) -> None:
     tree, model = inventory.tree, inventory._model
     cluster = model.cluster_view.cluster

@@ -122,6 +122,7 @@ def test_names_in_captions_are_escaped() -> None:
     assert found == set()
 
 
+@pytest.mark.extended
 def test_only_a_few_modules_use_html() -> None:
     sources = {path.relative_to(GUI).as_posix(): path.read_text(encoding="utf-8") for path in GUI.rglob("*.py")}
     assert {name for name, text in sources.items() if any(word in text for word in HTML)} == SPEAK_HTML

@@ -17,6 +17,7 @@ def _announced(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
     return (interface.role(), *texts)
 
 
+@pytest.mark.extended
 def test_timeline_exposes_its_name_and_position(window: MainWindow) -> None:
     strip = window.time_row.strip
     assert strip is not None
@@ -54,6 +55,7 @@ def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     assert f"Owner node: {panes.cluster_view.cluster.nodes[vm.owner].name}" in heard
 
 
+@pytest.mark.extended
 def test_field_is_described_by_its_placeholder_only_while_that_is_shown(window: MainWindow) -> None:
     plain = QLineEdit(window)
     size = QuantityField(MEMORY, window)

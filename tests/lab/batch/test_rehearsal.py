@@ -99,6 +99,7 @@ def test_quorum_is_lost_forced_and_regained() -> None:
     assert cluster.quorum.forced == ()
 
 
+@pytest.mark.extended
 def test_all_nodes_are_patched_and_no_vm_fails() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "rolling-maintenance.toml"))
     cluster = ended.world.cluster

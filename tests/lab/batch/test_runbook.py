@@ -154,6 +154,7 @@ def script(found: Runbook, tmp_path: Path) -> Iterator[Path]:
     yield path
 
 
+@pytest.mark.extended
 def test_script_parameters_bind(script: Path) -> None:
     text = script.read_text("utf-8-sig")
     check_powershell(text, "2019")

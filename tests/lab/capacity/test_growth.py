@@ -59,6 +59,7 @@ def _rise(days: int, gib_per_day: float, today_gib: float = 8000) -> _Use:
     return lambda day: today_gib + gib_per_day * max(day, -days) + 5 * (day % 3)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("linear-daily")
 @pytest.mark.parametrize("is_monthly", [False, True], ids=["daily", "monthly"])
 @pytest.mark.parametrize("kind", KINDS)
@@ -112,11 +113,13 @@ def test_volume_that_fills_has_one_date_in_headline_options_and_validate(tmp_pat
     assert "critically full in about 6 days." in finding.sentence
 
 
+@pytest.mark.extended
 def test_rise_is_a_finding_long_before_the_volume_is_full(tmp_path: Path) -> None:
     finding = first_look(_cluster(tmp_path, _rise(10, 60, today_gib=3000))).finding("volume-rising:volume1")
     assert (finding.severity, finding.days_left) == (HealthSeverity.WARNING, pytest.approx(112, rel=0.05))
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("a rise that has ended")
 @pytest.mark.parametrize(
     "use",
@@ -151,6 +154,7 @@ def test_range_of_compound_growth_holds_the_date_in_the_chart_too(tmp_path: Path
     assert volume.expected(volume.runway.earliest).high == pytest.approx(0.97 * volume.limit, rel=0.002)
 
 
+@pytest.mark.extended
 def test_reading_continues_a_history_that_ended_long_ago(tmp_path: Path) -> None:
     cluster = _cluster(tmp_path, lambda day: 3000 if day else 8400, 214, memory=lambda _: 8)
     report = capacity_report(cluster)
@@ -176,6 +180,7 @@ def test_date_of_all_storage_leads_once(priority: Priority, sentence: str, tmp_p
     assert (told.startswith(f"At 300 % growth a year, {sentence.lower()}"), told.count("2028")) == (True, 1)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("sound")
 @pytest.mark.parametrize("state", ["sound", "obstacle", "no memory", "not read", "too few nodes"])
 def test_nearest_date_is_in_headline_card_and_report(state: str, tmp_path: Path) -> None:

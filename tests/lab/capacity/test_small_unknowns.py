@@ -102,6 +102,7 @@ def test_figures_are_never_green_while_a_failover_is_in_doubt() -> None:
             assert room is None or not room.vms or room.count_text.startswith("Up to"), withheld
 
 
+@pytest.mark.extended
 def test_unread_link_is_a_caveat_beside_the_figures() -> None:
     lesser = lesser_inventories()[": state of adapters"]
     assert figures_of(lesser) == figures_of(sound_inventory())

@@ -76,6 +76,7 @@ def test_replay_before_the_first_command_is_marked_too(tmp_path: Path, record: C
             schema.record_engine_version(connection)
 
 
+@pytest.mark.extended
 def test_lab_of_another_engine_shows_a_notice_and_every_moment(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, ResumeVm(WEB)))
     lab = opened(path)
@@ -93,6 +94,7 @@ def test_lab_of_another_engine_shows_a_notice_and_every_moment(tmp_path: Path, r
     assert verify(path).other_engine
 
 
+@pytest.mark.extended
 def test_old_and_new_commands_can_be_undone(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, ResumeVm(WEB)))
     lab = opened(path)

@@ -2,6 +2,8 @@
 
 import hashlib
 
+import pytest
+
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -39,6 +41,7 @@ def _night(record: ClusterRecord, *requests: Request) -> list[str]:
     return [f"{event.time_ns // 1_000_000} {event.code} {event.vm} {event.node}" for event in told.events]
 
 
+@pytest.mark.extended
 def test_changed_results_require_a_higher_generation() -> None:
     """If the engine was changed on purpose, raise GENERATION (once per release) and paste the new value here.
 

@@ -101,6 +101,7 @@ def test_later_generation_shows_every_command_without_simulating(
     assert verify(path).difference is None
 
 
+@pytest.mark.extended
 def test_time_between_commands_is_marked_and_tells_where_events_differ(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -118,6 +119,7 @@ def test_time_between_commands_is_marked_and_tells_where_events_differ(
         assert lab.timeline.calculated_anew == ""
 
 
+@pytest.mark.extended
 def test_undo_without_stored_moments_warns_and_keeps_the_history(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -139,6 +141,7 @@ def test_undo_without_stored_moments_warns_and_keeps_the_history(
     assert verify(path).difference is None
 
 
+@pytest.mark.extended
 def test_killed_lab_keeps_events_that_a_later_generation_does_not_repeat(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -212,6 +215,7 @@ def test_released_lab_is_rewound_to_each_command_and_branched_there(name: str, t
     assert verify(path).difference is None
 
 
+@pytest.mark.extended
 def test_other_wording_and_task_numbers_are_no_difference() -> None:
     """In this lab of 0.1, command 7 cancels a task that has another number today."""
     path = LABS / "2-2008r2.hvlab"

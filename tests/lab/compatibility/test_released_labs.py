@@ -74,6 +74,7 @@ def of_states(record: ClusterRecord) -> dict[str, Any]:
     }
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("1-r2-article.hvlab")
 def test_released_lab_opens_completely_and_leaves_a_backup(name: str, tmp_path: Path) -> None:
     facts, path = FACTS[name], copy_of(name, tmp_path)
@@ -102,6 +103,7 @@ def rows_of(path: Path) -> dict[str, list[Any]]:
         return {table: connection.execute(query).fetchall() for table, query in queries.items()}
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("2-2025-isolated.hvlab")
 @pytest.mark.parametrize("name", sorted(one.name for one in (LABS / "0.2").glob("*.hvlab")))
 def test_converted_0_2_lab_keeps_every_row_and_continues(name: str, tmp_path: Path) -> None:
@@ -132,6 +134,7 @@ def test_recovery_keeps_vm_metrics_of_a_released_lab(tmp_path: Path) -> None:
     assert rows_of(report.to)["vm_sample"] == rows_of(path)["vm_sample"] != []
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("1-r2-article.hvlab")
 def test_every_branch_command_event_and_state_can_be_read(name: str) -> None:
     facts = FACTS[name]
@@ -200,6 +203,7 @@ def test_old_undone_command_is_replayed_from_an_old_state(tmp_path: Path) -> Non
     assert (kept.is_older, kept.checkpoint_ns, len(kept.commands)) == (True, 0, 24)
 
 
+@pytest.mark.extended
 def test_finished_tasks_are_reconstructed_from_events(tmp_path: Path) -> None:
     lab = opened(copy_of(SMALLEST, tmp_path))
     session = lab.session
@@ -223,6 +227,7 @@ def test_finished_tasks_are_reconstructed_from_events(tmp_path: Path) -> None:
     assert ended[-1] == saved
 
 
+@pytest.mark.extended
 def test_requests_of_every_kind_are_still_understood() -> None:
     rows = msgspec.msgpack.decode((LABS / "requests.msgpack").read_bytes(), type=list[bytes])
     kinds = set()
@@ -243,6 +248,7 @@ def mark_vms(plain: loading.Plain) -> None:
         vm["tags"] = [*vm.get("tags", ()), "of before"]
 
 
+@pytest.mark.extended
 def test_current_lab_opens_after_a_format_upgrade(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(loading, "FORMAT", loading.FORMAT + 1)
     path = copy_of(SMALLEST, tmp_path)
@@ -285,6 +291,7 @@ def test_newer_and_corrupt_checkpoints_give_clear_errors() -> None:
         saved_world.restore(msgspec.msgpack.encode(plain | {"cluster": 7}))
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("1-r2-article.hvlab-3")
 @pytest.mark.parametrize(("name", "other"), [(SMALLEST, 3), ("2-2008r2.hvlab", 1), ("0.2/4-2022-upgrade.hvlab", 2)])
 def test_undo_and_switching_back_work_on_another_old_branch(name: str, other: int, tmp_path: Path) -> None:
@@ -300,6 +307,7 @@ def test_undo_and_switching_back_work_on_another_old_branch(name: str, other: in
     assert verify(path).difference is None
 
 
+@pytest.mark.extended
 def test_runbook_has_both_old_and_new_steps(tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / "2-2025-isolated.hvlab", tmp_path / "old.hvlab"))
     old = runbook_of(path)

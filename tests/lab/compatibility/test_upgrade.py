@@ -110,6 +110,7 @@ def test_old_lab_is_upgraded_and_backed_up(path: Path) -> None:
     assert kept.reached_ns == 90 * 10**9
 
 
+@pytest.mark.extended
 def test_metrics_survive_the_upgrade(path: Path) -> None:
     session = Session.open(path)
     session.start()
@@ -141,6 +142,7 @@ def test_lab_open_elsewhere_is_read_in_memory(path: Path) -> None:
     assert version(path) == 1
 
 
+@pytest.mark.extended
 def test_a_backup_is_never_overwritten(path: Path) -> None:
     backup = path.with_name("old.hvlab.before-v2")
     backup.write_text("somebody's own")

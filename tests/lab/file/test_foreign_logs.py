@@ -80,6 +80,7 @@ def test_own_log_is_applied_however_often_it_restarted(path: Path, monkeypatch: 
     session.close()
 
 
+@pytest.mark.extended
 def test_log_is_not_applied_to_a_restored_backup(path: Path) -> None:
     backup = path.read_bytes()
     session = Session.open(path)

@@ -299,6 +299,7 @@ def test_chunk_round_trips(rows: int, nodes: int) -> None:
     np.testing.assert_array_equal(found.time_ns, np.arange(1, rows + 1) * NANOSECONDS)
 
 
+@pytest.mark.extended
 @given(st.binary(max_size=200), st.integers(-1, 400))
 def test_damaged_chunk_raises_value_error(data: bytes, rows: int) -> None:
     with pytest.raises(ValueError, match="a block of performance data"):

@@ -88,6 +88,7 @@ def test_chunk_can_be_split_in_two(rows: int, cut: int, vms: int) -> None:
     np.testing.assert_array_equal(np.concatenate([figures for _, figures in read], axis=1), whole[1])
 
 
+@pytest.mark.extended
 @given(st.binary(max_size=300), st.integers(-1, 200))
 def test_garbage_raises_value_error(data: bytes, rows: int) -> None:
     with pytest.raises(ValueError, match="performance data"):

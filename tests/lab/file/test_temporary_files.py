@@ -88,6 +88,7 @@ def test_full_disk_leaves_the_old_lab(
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
+@pytest.mark.extended
 def test_full_disk_leaves_an_unattended_lab_unchanged(lab: Path, disk: Limit) -> None:
     before = lab.read_bytes()
     disk(14)

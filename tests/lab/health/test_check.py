@@ -114,6 +114,7 @@ def test_old_checkpoint_gives_the_upper_limit_that_requests_warn_of() -> None:
     assert f"or up to {format_bytes(max_bytes)} if no new data replaces old data." in " ".join(details)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("small-business")
 @pytest.mark.parametrize("name", ["small-business", "todays-business"])
 def test_sound_cluster_has_no_critical_finding(name: str) -> None:
@@ -159,6 +160,7 @@ def test_accepted_risk_is_open_again_once_it_is_more_serious() -> None:
     assert not _found(first_look(world.cluster), full.key).is_accepted
 
 
+@pytest.mark.extended
 def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     both = first_look(Cluster(with_lab_settings(_record("december"), _record("november"))))
     given = first_look(Cluster(_record("december")), since=_record("november").readings.own)
@@ -172,6 +174,7 @@ def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     assert "fuller" in both.since.changes[-1]
 
 
+@pytest.mark.extended
 def test_progress_rises_and_its_exception_cancels() -> None:
     world, shares = new_world(_record("full-hosts")), list[float]()
     check_health(world, shares.append)
@@ -184,6 +187,7 @@ def test_progress_rises_and_its_exception_cancels() -> None:
         check_health(world, cancel)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("21")
 @pytest.mark.parametrize("seed", [1, 3, 13, 15, 21])
 def test_imperfect_cluster_is_checked_and_its_fixes_are_accepted(seed: int, tmp_path: Path) -> None:

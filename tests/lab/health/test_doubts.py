@@ -77,6 +77,7 @@ def test_cause_is_one_finding(key: str, read: Read) -> None:
     assert [(found.key, found.severity) for found in first_look(read(spoil)).findings] == [(key, severity)]
 
 
+@pytest.mark.extended
 def test_cards_are_unknown_if_a_node_was_not_read(read: Read) -> None:
     cards = check_health(new_world(read(_unread).record())).cards
     assert {card.detail for card in cards if card.key != "storage"} == {"HV3 couldn't be read"}
@@ -105,6 +106,7 @@ def test_verdict_tells_that_the_patch_night_was_not_checked() -> None:
     assert replace(report, not_checked=(PATCH_NIGHT,)).verdict == "C has no findings, but a patch night wasn't checked."
 
 
+@pytest.mark.extended
 def test_stopped_vms_are_counted_once_and_memory_is_not_blamed_for_a_switch() -> None:
     cluster = Cluster(import_inventory(SOUND.with_name("unsound.json")).record)
     consequences = {finding.kind: finding.consequence for finding in first_look(cluster).findings}
@@ -127,6 +129,7 @@ def test_a_witness_that_the_inventory_does_not_mention_is_called_assumed(read: R
     assert "The quorum model isn't specified" in str(import_inventory(tmp_path / "spoiled.json").findings)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("state", ["Online", "Failed"])
 def test_a_witness_is_not_called_missing_because_a_property_was_not_read(read: Read, state: str) -> None:
     def kinds(without: str) -> set[str]:
@@ -142,6 +145,7 @@ def test_a_witness_is_not_called_missing_because_a_property_was_not_read(read: R
         assert kinds(without=name) <= fully_read, name
 
 
+@pytest.mark.extended
 def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: Read) -> None:
     def fail_witness_of_two_nodes(content: Json) -> None:
         content["quorum"]["State"] = "Failed"
@@ -164,6 +168,7 @@ def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: 
     assert fixes() == []
 
 
+@pytest.mark.extended
 def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> None:
     def enlarge(content: Json) -> None:
         vm = content["vms"][SQL1]

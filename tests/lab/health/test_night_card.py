@@ -10,6 +10,7 @@ from hvgui.lab.health.check import check_health
 from hvgui.lab.maintenance.patch_night import patch_night
 
 
+@pytest.mark.extended
 def test_long_blackout_is_amber_in_a_night_although_connections_survive():
     tried = patch_night(Lab.sample("small-business").world, lambda nodes_done: None)
     blackouts = {vm.vm: vm.longest_blackout_seconds for vm in tried.night.vms}

@@ -105,6 +105,7 @@ def test_validate_shows_the_finding_of_health(kind: str) -> None:
     assert (finding.sentence, VERDICTS[finding.severity.rating]) in shown
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("network.configuration")
 @pytest.mark.parametrize("test", KEYS_OF_CAUSES)
 def test_health_shows_the_words_of_validate(test: str) -> None:

@@ -122,6 +122,7 @@ def test_open_lab_tells_a_finding_of_the_complete_check_until_undo(tmp_path: Pat
         session.close()
 
 
+@pytest.mark.extended
 def test_caveat_names_a_single_finding(tmp_path: Path) -> None:
     lab, _ = _fixed(tmp_path)
     assert lab_caveat(lab.world.cluster).endswith(f"not in the real cluster: {lab.health().only_in_lab[0].title}.")

@@ -131,6 +131,7 @@ def test_running_storage_job_is_in_health_and_in_the_plan() -> None:
     assert kind in [finding.subject for finding in real_night_findings(cluster, list(cluster.nodes))]
 
 
+@pytest.mark.extended
 def test_unread_memory_stays_unknown_until_it_is_entered(tmp_path: Path) -> None:
     inventory = spoiled()
     inventory["vms"][0].update(MemoryStartup=None, MemoryAssigned=None, Memory=None)

@@ -61,6 +61,7 @@ def test_engine_takes_as_long_as_the_real_cluster_did(transport, fixed, gib_per_
     assert origin_of(record, Input.MIGRATION_SPEED, record.profile).source is Source.MEASURED
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("logged_blackout", "has_quieter_guests"), [("0.6", True), ("4.5", False), (None, False)])
 def test_only_logged_blackouts_decide_between_fits_with_equal_durations(logged_blackout, has_quieter_guests, tmp_path):
     harbor = json.loads(inventory_file("harbor", tmp_path).read_text(encoding="utf-8"))
@@ -72,6 +73,7 @@ def test_only_logged_blackouts_decide_between_fits_with_equal_durations(logged_b
     assert (past.write_factor < 1.0) == has_quieter_guests
 
 
+@pytest.mark.extended
 def test_stated_accuracy_is_as_wide_as_the_scatter(tmp_path) -> None:
     logged = events(lambda number: 5 + 2 * SIZES[number], count=200, scatter=0.3)
     past = imported(inventory(*VMS, migrationEvents=logged), tmp_path).record.past_migrations
@@ -82,6 +84,7 @@ def test_stated_accuracy_is_as_wide_as_the_scatter(tmp_path) -> None:
     assert 0.9 <= sum(within) / len(within) < 0.93
 
 
+@pytest.mark.extended
 def test_forecast_of_a_migration_does_not_depend_on_its_own_time(tmp_path) -> None:
     def forecasts(factor: float) -> list[float]:
         logged = [
@@ -99,6 +102,7 @@ def test_forecast_of_a_migration_does_not_depend_on_its_own_time(tmp_path) -> No
     assert usual[1] < slow[1]
 
 
+@pytest.mark.extended
 def test_nine_migrations_do_not_calibrate(tmp_path) -> None:
     plain = imported(inventory(*VMS), tmp_path).record
     record = imported(inventory(*VMS, migrationEvents=events(lambda _: 500, count=9)), tmp_path).record
@@ -127,6 +131,7 @@ def test_events_are_paired_by_vm_and_each_migration_counts_once(tmp_path) -> Non
     assert (found[0].source, found[0].target, found[0].began) == (0, 1, "2026-10-16T10:00:00+01:00")
 
 
+@pytest.mark.extended
 def test_migrations_that_shared_their_link_do_not_make_a_single_one_slow(tmp_path) -> None:
     plain = imported(inventory(*VMS, vm(6, vcpus=4, gib=64, CPUUsage=0), transport="SMB"), tmp_path).record
     alone = simulated_seconds(plain, 5)

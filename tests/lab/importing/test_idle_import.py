@@ -19,6 +19,7 @@ def _room_bytes(lab: Lab) -> list[int]:
     return [*cluster.free_bytes().values(), *space_bytes]
 
 
+@pytest.mark.extended
 def test_guests_keep_their_memory_although_the_clock_shows_midnight(tmp_path: Path) -> None:
     save_inherited_inventories(tmp_path)
     lab = Lab.load(tmp_path / "inherited-october.json")
@@ -41,6 +42,7 @@ def test_guests_keep_their_memory_until_the_hour_of_the_reading_is_over() -> Non
     assert _room_bytes(lab)[0] > read_bytes[0] + 10 * GIB
 
 
+@pytest.mark.extended
 def test_guest_keeps_memory_that_its_demand_does_not_explain(tmp_path: Path) -> None:
     save_inherited_inventories(tmp_path)
     file = tmp_path / "inherited-october.json"

@@ -57,6 +57,7 @@ def imported(days):
     return import_inventory(days[0])
 
 
+@pytest.mark.extended
 def test_recorded_week_becomes_the_load_curves_and_finds_oversized_vms(days, imported):
     cluster = Cluster(imported.record)
     vm = next(vm for vm in cluster.vms.values() if vm.guid == days[1].vms[0].id)

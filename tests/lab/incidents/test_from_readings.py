@@ -97,6 +97,7 @@ def test_one_account_grows_from_unmonitored_to_the_cause(logged_night):
     assert recorded_incidents(night.path).happened.outages == (outage,)
 
 
+@pytest.mark.extended
 def test_opened_recording_tells_what_was_told_live(crash):
     opened = FollowedSession(None, crash.path)
     opened.work()
@@ -262,6 +263,7 @@ def test_silence_of_all_nodes_becomes_an_outage_when_they_start_again(night):
     assert [vm.is_estimate and vm.down_seconds > 300 for vm in night.outage.vms] == [True] * len(cluster.vms)
 
 
+@pytest.mark.extended
 def test_outage_keeps_its_key_when_the_logs_tell_it_first(logged_night):
     night = logged_night
     night.simulated.apply(PartitionNetwork(((VICTIM,),)))
@@ -309,6 +311,7 @@ def test_account_is_only_told_again_after_a_change(night):
     assert (changes.kind, changes.parts[0].name) == (IncidentKind.CHANGES, vm.name)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("1")
 @pytest.mark.parametrize("seed", [*range(len(KINDS)), 69, 5028, 5146, 5470])
 def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):

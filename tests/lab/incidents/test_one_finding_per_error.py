@@ -244,6 +244,7 @@ def test_cause_in_the_source_warns_other_vms_until_one_has_left() -> None:
     assert warned_jobs(rowan.move(3, "PAYROLL").read(), "WIFI") == set()
 
 
+@pytest.mark.extended
 def test_dismissal_outlasts_the_newest_vm_of_its_finding_but_covers_no_later_error() -> None:
     cluster = Rowan().log(5, "LEARN", 9999, IN_USE).log(3, "WIFI", 9999, IN_USE).read()
     (finding,) = first_look(cluster).findings
@@ -309,6 +310,7 @@ def test_failed_export_and_error_about_a_file_have_their_causes() -> None:
     assert [fault.cause_key for fault in cluster.gaps.faults] == ["name-taken", "file-in-use"]
 
 
+@pytest.mark.extended
 def test_guest_crash_stays_accepted_under_its_former_key_but_no_other_does() -> None:
     for name, hours, note in (("LEARN", 7, "Known."), ("LEARN", 3, None), ("WIFI", 7, None)):
         rowan = Rowan()
@@ -319,6 +321,7 @@ def test_guest_crash_stays_accepted_under_its_former_key_but_no_other_does() -> 
         assert [finding.accepted for finding in first_look(cluster).findings] == [note]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("number", [9999, 21024])
 def test_health_quotes_windows_but_a_warning_is_short_and_does_not(number: int, tmp_path: Path) -> None:
     words = "{Geheim}.vhdx ist belegt."

@@ -43,6 +43,7 @@ def test_plan_warns_of_what_its_drain_or_shutdown_does(case: str, move_back: boo
     assert kinds_of(plan) & {"side-effect", "last-partner"} == {kind} - {None}
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("at_once", [1, 2])
 def test_controllers_only_count_as_down_if_they_are_so_together(at_once: int) -> None:
     vms = static_vm("DC01", "A", 2, _CONTROLLER) + static_vm("DC02", "B", 2, _CONTROLLER)

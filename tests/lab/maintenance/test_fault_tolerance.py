@@ -56,6 +56,7 @@ def test_pairs_of_nodes_with_room_are_not_examined_one_by_one(monkeypatch: pytes
     assert len(asked) == 12
 
 
+@pytest.mark.extended
 def test_all_pairs_at_once_are_judged_like_each_one() -> None:
     counts = set()
     for random in map(Random, range(40)):
@@ -130,6 +131,7 @@ def test_large_cluster_with_room_is_not_evaluated_pair_by_pair(monkeypatch: pyte
     assert len(asked) == 40
 
 
+@pytest.mark.extended
 def test_pool_that_is_still_repairing_limits_the_band() -> None:
     world = new_world(pool_record(4, Resiliency.TWO_WAY, 4), 1)
     band, night = band_of(world, QUICK), run_night(world, filled_in(world.cluster, 0, QUICK)).night
@@ -152,6 +154,7 @@ def test_drain_counts_with_the_room_that_it_leaves() -> None:
     assert first.why.startswith("By 00:0")
 
 
+@pytest.mark.extended
 def test_failure_just_before_a_drain_counts_with_that_drain() -> None:
     world = new_world(evenly(5, 5), 1)
     choices = filled_in(world.cluster, 0, replace(QUICK, nodes=(NodeId(0), NodeId(1))))

@@ -506,6 +506,7 @@ def test_way_out_of_other_runs_has_to_help_with_every_seed(last_is_fine: bool) -
     assert "To avoid it" in finding.text
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("2")
 @pytest.mark.parametrize("seed", short_or_long((0, 2, 3), tuple(range(8))))
 def test_random_lab_has_no_downtime_that_the_forecast_omits(seed: int) -> None:

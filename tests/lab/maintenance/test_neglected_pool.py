@@ -46,10 +46,12 @@ def test_vms_that_stay_for_different_reasons_get_a_fix_each(plan: LabMaintenance
     assert fixes == ["APP06 has an ISO from a local disk", "APP10 has only one possible owner"]
 
 
+@pytest.mark.extended
 def test_witness_is_not_promised_to_save_a_two_way_mirror(plan: LabMaintenancePlan) -> None:
     assert "witness. That isn't enough for Scratch, because too few copies" in _about(plan, "cloud witness")[0]
 
 
+@pytest.mark.extended
 def test_wait_for_repairs_that_the_history_has_forgotten_still_counts(plan: LabMaintenancePlan) -> None:
     assert (plan.fits_window, plan.answer) == (True, "unknown")
     assert _about(plan, "With storage repair and pauses as on 21 November")[0].endswith("and doesn't fit.")

@@ -79,6 +79,7 @@ def test_two_at_once_names_that_nothing_can_be_lost() -> None:
     assert "SMB" not in everything_said(forecast)
 
 
+@pytest.mark.extended
 def test_old_release_is_not_offered_settings_and_is_told_why_two_cannot_go() -> None:
     forecast = planned(evenly(3, 1, "2008 R2 SP1"))
     assert "igrating" not in everything_said(forecast)

@@ -186,6 +186,7 @@ def test_kept_moments_are_judged_as_they_would_be_at_once(max_observed: int, mon
     assert findings_of(lab, FindingKind.SIDE_EFFECT, (NODE1, NODE2)) == later != []
 
 
+@pytest.mark.extended
 def test_plan_is_the_same_if_rejected_nights_are_judged_too(monkeypatch) -> None:
     # Two of four nodes can't host these at 14:00. On the slow network, further ideas are tried, mostly in vain.
     vms = "".join(dynamic_vm(f"RDS{number}", node, 4, 24) for number, node in enumerate("AABBCC"))

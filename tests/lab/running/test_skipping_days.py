@@ -1,6 +1,7 @@
 """Skipping days ahead, as to a maintenance window, only calculates the performance data that the lab then keeps."""
 
 import numpy as np
+import pytest
 
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.lab.file.autosave import Autosave
@@ -11,6 +12,7 @@ from tests.harness.engine.driven_lab import driven
 DAY = 86_400
 
 
+@pytest.mark.extended
 def test_days_that_are_skipped_get_as_many_values_as_their_age_keeps(tmp_path, monkeypatch) -> None:
     seconds = []
     monkeypatch.setattr(Autosave, "sample", lambda _, sample, **__: seconds.append(sample.time_ns // NANOSECONDS))

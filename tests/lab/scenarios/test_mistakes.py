@@ -256,6 +256,7 @@ WORDS = st.sampled_from(
 )
 
 
+@pytest.mark.extended
 @settings(max_examples=short_or_long(70, 150), deadline=None)
 @given(data=st.data())
 def test_swapped_value_never_causes_a_traceback(tmp_path_factory: pytest.TempPathFactory, data: st.DataObject) -> None:

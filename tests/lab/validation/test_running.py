@@ -175,6 +175,7 @@ def test_test_over_many_vms_can_be_canceled_midway() -> None:
     assert report.results[0].verdict is Verdict.CANCELLED
 
 
+@pytest.mark.extended
 def test_excess_findings_are_counted() -> None:
     record = sample("r2-maximum")
     bare = replace(record, vms=tuple(replace(vm, possible_owners=()) for vm in record.vms))

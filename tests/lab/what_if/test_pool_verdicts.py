@@ -81,6 +81,7 @@ def test_no_n_minus_1_capacity_while_a_two_way_mirror_is_repaired(vms: int) -> N
     assert "Volume1 and Volume2 go offline." in "".join(what_if_html(report, lab.world.cluster))
 
 
+@pytest.mark.extended
 def test_repair_counts_until_it_has_finished() -> None:
     lab = _repairing(THREE_WAY)
     health = _statement(lab, Aspect.POOL_HEALTH)
@@ -93,12 +94,14 @@ def test_repair_counts_until_it_has_finished() -> None:
     assert _statement(lab, Aspect.POOL_FAILURES).title == "Volumes can lose two nodes"
 
 
+@pytest.mark.extended
 def test_node_fails_together_with_the_worst_case_drive() -> None:
     report = _repairing(THREE_WAY).what_if(2, crashes_only=True)
     both = [(one.case.drive, one.is_survived) for one in report.outcomes if one.case.kind is WhatIfKind.NODE_AND_DRIVE]
     assert both == [((1, 1), True), ((2, 1), False), ((1, 1), False), ((1, 1), False)]
 
 
+@pytest.mark.extended
 def test_estimated_repair_time_is_close_to_the_simulated_one() -> None:
     lab = Lab(_record(4))
     drive = next(one for one in lab.what_if(crashes_only=True).outcomes if one.case.kind is WhatIfKind.DRIVE)

@@ -87,6 +87,7 @@ def test_a_lab_continues_the_chosen_failure_with_the_rest_of_its_period(followed
     assert (clustered_on(run_until(lab, 600), 2), lab.cluster.nodes[2].is_up) == ([], False)
 
 
+@pytest.mark.extended
 def test_an_isolated_node_that_answers_is_cut_off_without_asking(followed):
     followed.simulated.apply(PartitionNetwork(((2,),)))
     followed.read(10)
@@ -105,6 +106,7 @@ def test_a_lab_continues_a_quarantine(followed):
     assert lab_of(followed).cluster.nodes[2].quarantined_until_ns == pytest.approx(true_ns, abs=6 * NANOSECONDS)
 
 
+@pytest.mark.extended
 def test_a_lab_of_a_cluster_without_quorum_has_none(followed):
     for node in (0, 1, 2):
         followed.simulated.apply(CrashNode(node))
@@ -141,6 +143,7 @@ def test_a_node_that_is_down_and_empty_leaves_the_verdict_known(followed, tmp_pa
     assert (check_health(lab).node_failure.value is VerdictValue.UNKNOWN) != was_read
 
 
+@pytest.mark.extended
 def test_a_recording_with_unmerged_readings_keeps_the_hardware_too(followed, tmp_path):
     simulated, writer = followed.simulated, RecordingWriter.open(tmp_path / "old.hvrec", followed.source.origin)
     for _ in range(3):
@@ -154,6 +157,7 @@ def test_a_recording_with_unmerged_readings_keeps_the_hardware_too(followed, tmp
     assert all(vm.disks for vm in record.vms)
 
 
+@pytest.mark.extended
 def test_what_has_changed_between_two_visits_leaves_events_and_nothing_is_forgotten(followed, tmp_path):
     followed.session.close()
     simulated, truth = followed.simulated, followed.truth
@@ -191,6 +195,7 @@ def test_a_migration_to_a_node_that_has_just_returned_has_its_forecast(followed,
     assert {job.forecast is not None for job in jobs if job.kind.is_migration} == {True}
 
 
+@pytest.mark.extended
 def test_the_recorded_past_has_no_demand_for_processors_and_disks(followed):
     followed.read(10)
     figures = followed.session.vm_figures(0, 0, 2**62).result()
@@ -206,6 +211,7 @@ def test_verdicts_do_not_keep_the_load_curves_of_all_earlier_readings(followed, 
     assert usual_peak.hourly.cache_info().currsize < 100
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("has_request", [False, pytest.param(True, marks=pytest.mark.thorough)])
 def test_continued_outage_is_told_apart_from_the_real_one_and_is_saved(followed, tmp_path, has_request):
     followed.simulated.apply(CrashNode(2))

@@ -55,6 +55,7 @@ def followed(cluster, path):
         yield session
 
 
+@pytest.mark.extended
 def test_second_visit_reads_on_where_the_recording_ends(cluster, tmp_path) -> None:
     path = tmp_path / "night.hvrec"
     cluster.wmi.events[SYSTEM] = [LOST]
@@ -70,6 +71,7 @@ def test_second_visit_reads_on_where_the_recording_ends(cluster, tmp_path) -> No
     assert set(read_recording(path).record.readings.logs()) == known
 
 
+@pytest.mark.extended
 def test_followed_cluster_its_recording_and_its_lab_know_an_error_with_its_message(cluster, tmp_path) -> None:
     path = tmp_path / "night.hvrec"
     error = WindowsEvent(1, cluster.simulated.now_ms - 120_000, EventProvider.CLUSTER, 9999, level=2, message="Odd")

@@ -135,6 +135,7 @@ def test_a_forecast_knows_the_migrations_that_share_its_link(follow, later_secon
     assert error_of(shared) < 0.15
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("5")
 @pytest.mark.parametrize("step_seconds", [1, 5])
 def test_the_passes_from_counters_are_those_of_the_simulation(follow, step_seconds):
@@ -205,6 +206,7 @@ def test_results_calibrate_later_forecasts_and_are_kept(follow, tmp_path):
     assert [job.outcome.forecast for job in restarted.jobs] == [each.forecast for each in (*before, *after)]
 
 
+@pytest.mark.extended
 def test_without_a_recording_a_full_reading_keeps_the_results(follow):
     followed = follow()
     followed.migrate("DC01")
@@ -232,6 +234,7 @@ def test_the_past_has_the_forecast_and_only_what_was_measured_by_then(follow, tm
         assert replace(outcome, points=outcome.points[:-1]) == replace(then.outcome, points=then.outcome.points[:-1])
 
 
+@pytest.mark.extended
 def test_readings_go_on_while_a_forecast_is_calculated(monkeypatch):
     source, updates, may_end, arrived = (
         SteppedSource(SimulatedCluster(practice_record())),

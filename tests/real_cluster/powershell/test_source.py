@@ -350,6 +350,7 @@ def fail_to_collect(*_: object) -> bytes:
     raise obstacle_error("practice", ReadingObstacle.NO_TOOLS)
 
 
+@pytest.mark.extended
 def test_light_readings_go_on_when_a_later_full_one_fails(cluster: ScriptedCluster, monkeypatch) -> None:
     cluster.start()
     monkeypatch.setattr(cluster, "collect", fail_to_collect)

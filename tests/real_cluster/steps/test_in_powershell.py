@@ -122,6 +122,7 @@ def test_no_reason_advises_a_parameter_of_runbooks(carried, script):
     assert result.error == f"{TWIN_NAME} (2) should be online but is Failed. Start it."
 
 
+@pytest.mark.extended
 def test_a_script_that_begins_too_late_sends_nothing(carried, script):
     script.send_by_ms = 0
     carried.send(carried.prepare(carried.ready_for("shut down")))

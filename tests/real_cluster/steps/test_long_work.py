@@ -67,6 +67,7 @@ def test_failback_of_over_a_minute_is_one_step(tmp_path):
     series.carried.session.close()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("reading_seconds", "is_sent"), [(110, True), (125, False)])
 def test_age_of_a_confirmation_leaves_out_its_rehearsals(series, reading_seconds, is_sent):
     carried = series.carried
@@ -133,6 +134,7 @@ def test_stale_role_is_offered_its_refresh_however_late(series, absence):
 # What decides a step
 
 
+@pytest.mark.extended
 def test_drain_reads_the_cluster_anew(series):
     series.real.put(replace(series.real.gaps, update_run=UpdateRun.FAILED))
     series.simulated.backed_up_vms.add(3)
@@ -143,6 +145,7 @@ def test_drain_reads_the_cluster_anew(series):
     assert [task.kind for task in cluster.tasks.values()] == [TaskKind.STORAGE_MIGRATION]
 
 
+@pytest.mark.extended
 def test_drain_warns_if_the_user_does_not_wait_for_that_reading(series, monkeypatch):
     monkeypatch.setattr(series.carried.source, "read_fully", lambda **_: None)
     series.poll()
@@ -155,6 +158,7 @@ def test_drain_warns_if_the_user_does_not_wait_for_that_reading(series, monkeypa
     assert [remark.code for remark in answer.result(0).news] == ["not-read-again"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("is_asked_at_once", [True, False])
 def test_backup_that_has_ended_refuses_no_move(series, is_asked_at_once):
     series.simulated.backed_up_vms.add(VM)

@@ -44,6 +44,7 @@ def _migration(carried):
     return carried.prepare(LiveMigrate(carried.cluster.vms_on(0)[0], _TARGET))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("change", "reason"),
     [(_cut_a_link, "link"), (_keep_the_vms_apart, "other settings"), (_fail_the_query_of_volumes, "unknown")],
@@ -57,6 +58,7 @@ def test_nothing_is_sent_after_bad_news(carried, change, reason):
     assert not carried.applied
 
 
+@pytest.mark.extended
 def test_step_is_sent_after_the_same_settings_were_read_again(carried):
     proposal = _migration(carried)
     carried.source.read_fully()

@@ -37,6 +37,7 @@ def delay_settings(carried, monkeypatch):
     monkeypatch.setattr(carried.source, "read_fully", lambda **_: None)
 
 
+@pytest.mark.extended
 def test_revert_has_a_row_for_what_somebody_has_changed_since_the_last_reading(carried):
     carried.simulated.apply(TakeSnapshot(VM, "Base"))
     carried.read(3, seconds=60)
@@ -47,6 +48,7 @@ def test_revert_has_a_row_for_what_somebody_has_changed_since_the_last_reading(c
     assert proposal.news == ()
 
 
+@pytest.mark.extended
 def test_a_change_warns_if_it_takes_back_what_the_new_reading_has_found(carried):
     old = processors_of(carried.cluster.vms[VM])
     assert carried.simulated.apply(replace(old, scheduling=Scheduling(weight=300))).accepted
@@ -73,6 +75,7 @@ def test_the_warning_of_a_change_that_is_taken_back_stays_after_check_again(carr
     assert carried.prepare(SetMemory(VM, replace(carried.cluster.vms[VM].memory.settings, weight=9_000))).news == ()
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("0-0-True")
 @pytest.mark.parametrize(
     ("changed", "removed", "is_refused"), [(0, 0, True), (1, 0, True), (1, 1, True), (0, 1, False)]

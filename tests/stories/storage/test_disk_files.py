@@ -89,6 +89,7 @@ def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWin
     press(qtbot, edit, "cancel")
 
 
+@pytest.mark.extended
 def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     new = _open(window, "disk-file.new", FilePage)
     new["disk file"].value = tmp_path / "disk"
@@ -110,6 +111,7 @@ def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWind
     press(qtbot, look, "cancel")
 
 
+@pytest.mark.extended
 def test_long_conversion_is_canceled(
     qtbot: QtBot, window: MainWindow, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -141,6 +143,7 @@ def test_long_conversion_is_canceled(
     press(qtbot, edit, "cancel")
 
 
+@pytest.mark.extended
 def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
     create_disk(base, VhdType.DYNAMIC, GIB)

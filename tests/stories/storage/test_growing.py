@@ -47,6 +47,7 @@ def opened(app, ref, command, kind):
     return visible_widget(app, kind)
 
 
+@pytest.mark.extended
 def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_the_form(qtbot, furnished):
     app = furnished(sample("todays-business"))
     vm = vm_named(app, "SQL01")

@@ -73,6 +73,7 @@ def slowed_vms(app, before):
     return slowed
 
 
+@pytest.mark.extended
 def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnished):
     app = furnished(sample("todays-business"))
     skip_to(qtbot, app, 12)
@@ -207,6 +208,7 @@ def test_revert_shows_which_files_are_discarded(qtbot, furnished):
     assert cut_painted_texts(dialog) == []
 
 
+@pytest.mark.extended
 def test_words_of_a_new_checkpoint_are_whole(qtbot, furnished, each_font):
     dialog = opened(qtbot, furnished(sample("article-lab")), "vm.snapshot", "FS01")
     dialog.picture.setFixedWidth(480)

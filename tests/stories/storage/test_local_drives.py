@@ -41,6 +41,7 @@ def offered(dialog):
     return dialog.findChild(VolumeChooser).model().stringList()
 
 
+@pytest.mark.extended
 def test_add_disk_shows_what_a_drive_has_left(qtbot, furnished, tmp_path):
     app = furnished(lab_from(inventory_with("drive", 800 * GIB), tmp_path).world.cluster.record())
     dialog = add_fixed_disk(app, 100 * GIB)
@@ -51,6 +52,7 @@ def test_add_disk_shows_what_a_drive_has_left(qtbot, furnished, tmp_path):
     dialog.close()
 
 
+@pytest.mark.extended
 def test_unread_drive_has_no_figure_until_its_space_is_entered(qtbot, furnished, tmp_path):
     content = inventory_with("drive", None)
     del content["hosts"][0]["Drives"]

@@ -103,6 +103,7 @@ def _skip_until_healthy(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(skip)
 
 
+@pytest.mark.extended
 def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(4, vms=4, cache_drives=2))
     panes, tab, drive = _panes(app), _tab(app), drive_ref((NodeId(0), 2))
@@ -206,6 +207,7 @@ def test_new_volume_shows_space_survival_and_reasons(qtbot: QtBot, furnished: Fu
     qtbot.waitUntil(lambda: cluster_of(app).pool.repair_speed is RepairSpeed.HIGH)
 
 
+@pytest.mark.extended
 def test_thin_volume_may_be_larger_than_the_pool(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(3))
     run_command(app, "pool.new-volume")

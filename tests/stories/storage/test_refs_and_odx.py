@@ -1,5 +1,7 @@
 """A user chooses a volume's file system and a SAN's ODX in their settings."""
 
+import pytest
+
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.gui.model.objects import Kind, Ref
@@ -7,6 +9,7 @@ from tests.harness.clusters.small_cluster import small_record
 from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_page
 
 
+@pytest.mark.extended
 def test_settings_choose_refs_and_odx(qtbot, furnished):
     app = furnished(small_record(profile=PROFILES["2022"]))
     select_object(app, Ref(Kind.VOLUME, 0))

@@ -206,6 +206,7 @@ def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app:
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.DIRECT)
 
 
+@pytest.mark.extended
 def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster, vm = app.bridge.cluster, _sql(app)

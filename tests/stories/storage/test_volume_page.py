@@ -255,6 +255,7 @@ def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp
     assert not any(node.bytes_per_second for node in tab.reach_picture.reach.nodes)
 
 
+@pytest.mark.extended
 def test_volume_whose_size_wasnt_read_has_no_free_space_anywhere(user_of, tmp_path):
     content = realistic_inventory()
     _drop_partitions(content)
@@ -320,6 +321,7 @@ def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, 
     user.until(lambda: is_accepted(dialog))
 
 
+@pytest.mark.extended
 def test_tree_repaints_a_volume_whose_disks_grow(user_of):
     user = user_of(cluster_with(guest_of(0, 100, growth=5e7)).record())
     model = user.app.window.findChild(TreeModel)
@@ -374,6 +376,7 @@ def test_base_image_names_its_vms_and_counts_in_their_move(user_of, tmp_path):
     assert dialog.job.moved.arriving.total() == 71 * GIB
 
 
+@pytest.mark.extended
 def test_used_and_free_space_add_up_to_the_capacity(user_of):
     cluster = cluster_with()
     cluster.volumes[VOLUME1] = replace(cluster.volumes[VOLUME1], size_bytes=3072 * GIB, used_bytes=792 * GIB)

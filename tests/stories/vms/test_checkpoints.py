@@ -200,6 +200,7 @@ def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnis
     qtbot.waitUntil(lambda: len(_rows(tab)) == 3 and _rows(tab)[-1] == "  Now")
 
 
+@pytest.mark.extended
 def test_revert_shows_the_settings_that_go_back_until_it_is_sent(qtbot: QtBot, furnished: Furnish) -> None:
     vm = replace(busy_guest(), state=VmState.OFF, assigned_bytes=0, vcpus=1)
     app = furnished(storage_record(vm))

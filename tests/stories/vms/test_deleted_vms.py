@@ -73,6 +73,7 @@ def _tree_text(app: Application, vm: VmId, column: int) -> str:
     return str(model.data(index.siblingAtColumn(column), int(Qt.ItemDataRole.DisplayRole)))
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("vm.settings-settings dialog")
 @pytest.mark.parametrize(
     ("command", "name"),
@@ -216,6 +217,7 @@ def test_template_is_labeled_and_can_be_searched_for(qtbot: QtBot, furnished: Fu
     assert _tree_text(app, VM, 0) == "VM00"
 
 
+@pytest.mark.extended
 def test_checkpoint_count_is_that_of_the_shown_vm(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(on_release(storage_record(_off(0), _off(1)), PROFILES["2022"]))
     _bridge(app).submit(TakeSnapshot(VM))

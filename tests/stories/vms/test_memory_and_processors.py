@@ -45,6 +45,7 @@ def _bridge(app: Application) -> Bridge:
     return app.bridge
 
 
+@pytest.mark.extended
 def test_settings_lead_to_the_only_form_for_memory(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0, 9000)]))
     page = open_settings(app, "memory", vm_ref(0))

@@ -55,6 +55,7 @@ def assert_is_true(line, truth):
     assert sizes == pytest.approx(truth[times.astype(int)], abs=MIB)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("full node")
 @pytest.mark.parametrize(
     ("gigabytes", "maximum_gb"), [(9, 8), (30, 8), (30, 4)], ids=["full node", "room", "low maximum"]

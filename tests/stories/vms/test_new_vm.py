@@ -27,6 +27,7 @@ def _named(cluster: Cluster, name: str) -> VirtualMachine | None:
     return next((vm for vm in cluster.vms.values() if vm.name == name), None)
 
 
+@pytest.mark.extended
 def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.SERVICES))
     run_command(app, "new-vm.create")

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -21,6 +22,7 @@ from tests.harness.window.user_actions import (
 VM = VmId(0)
 
 
+@pytest.mark.extended
 def test_vm_is_renamed_and_the_name_comes_back_with_an_undo(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

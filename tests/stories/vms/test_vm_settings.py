@@ -72,6 +72,7 @@ def _ask(app: Application, request: Request) -> None:
     app.bridge.submit(request)
 
 
+@pytest.mark.extended
 def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     window, vms = _settings(app, 0), cluster_of(app).vms

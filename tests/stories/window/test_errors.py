@@ -61,6 +61,7 @@ def _break(monkeypatch: pytest.MonkeyPatch, kind: object, method: str) -> list[o
     return calls
 
 
+@pytest.mark.extended
 def test_files_tab_follows_a_volume_that_holds_all_vms(qtbot: QtBot, app: Application) -> None:
     app.window.services.show_tab(_VOLUME, "table files")
     _play(qtbot, app)

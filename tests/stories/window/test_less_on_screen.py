@@ -35,6 +35,7 @@ def app(furnished):
     return furnished(replace(record, vms=(replace(first, notes="None"), *others)))
 
 
+@pytest.mark.extended
 def test_made_up_lab_has_no_empty_rows_and_no_readings(app):
     context = app.window.context
     rows = [row for _, section in properties(context.required_view, vm_ref(0)) for row in section]
@@ -53,6 +54,7 @@ def test_processors_have_the_color_of_their_load(qtbot, styled_application):
         assert hardware.processors.shown.shade == shade
 
 
+@pytest.mark.extended
 def test_blackout_stays_until_an_input_changes(qtbot, app):
     user = Newcomer(qtbot, app)
     user.right_clicks("FS01", "Live migrate...")

@@ -76,6 +76,7 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
     return Story(qtbot, furnished)
 
 
+@pytest.mark.extended
 def test_a_dragged_tile_migrates_its_vm_and_moves_its_storage(story: Story) -> None:
     cards, vm = story.cards, (VmId(0),)
     assert [group.title for group in cards.placed.picture.groups] == ["Site North", "Site South"]
@@ -250,6 +251,7 @@ def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: py
     story.run_until(lambda: not cluster_of(story.app).tasks)
 
 
+@pytest.mark.extended
 def test_leaving_the_overview_does_not_lay_out_its_cards_again(story: Story) -> None:
     """With thousands of tiles, that would hold up the click."""
     placed = story.cards.placed

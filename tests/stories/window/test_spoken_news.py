@@ -25,6 +25,7 @@ def _vm(app):
     return next(vm for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")
 
 
+@pytest.mark.extended
 def test_notices_are_spoken_and_a_flood_is_summed_up(app, qtbot, spoken):
     for number in range(50):
         app.window.show_message(f"Notice {number}")

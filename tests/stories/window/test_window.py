@@ -68,6 +68,7 @@ def _run_command(app: Application, command: str) -> None:
     trigger(app.window.registry.actions[command])
 
 
+@pytest.mark.extended
 def test_new_lab_starts_running_and_saved_lab_opens_paused(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     assert app.bridge is not None
     app.open(WhatToOpen(sample="small-business"))

@@ -370,6 +370,7 @@ def test_lab_carries_out_what_a_default_stood_against(row: Default, tmp_path: Pa
     assert origin_of(cluster, Input.RELEASE, cluster.profile) != ENTERED
 
 
+@pytest.mark.extended
 def test_runbook_checks_on_the_cluster_what_the_lab_had_to_assume(tmp_path: Path) -> None:
     inventory = full_inventory()
     NO_NODE_MEMORY(inventory)
@@ -433,6 +434,7 @@ def test_vm_that_the_lab_has_shut_down_is_known_to_be_off(tmp_path: Path) -> Non
     assert [problem.code for problem in blockers(LiveMigrate(WEB, YEW).check(lab.world.cluster))] == ["not-running"]
 
 
+@pytest.mark.extended
 def test_volume_of_unknown_size_takes_a_large_disk_and_stays_unknown(tmp_path: Path) -> None:
     inventory = full_inventory()
     NO_VOLUME_SIZE(inventory)

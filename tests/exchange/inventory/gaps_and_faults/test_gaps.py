@@ -222,6 +222,7 @@ def with_much_wrong() -> Json:
     return inventory
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("is_written", [False, True])
 def test_gaps_and_faults_survive_writing_and_anonymizing(is_written: bool, tmp_path: Path) -> None:
     cluster = cluster_of(with_much_wrong(), tmp_path)
@@ -246,6 +247,7 @@ def test_every_field_of_a_fault_survives_writing(tmp_path: Path) -> None:
     assert fault in open_faults(cluster_of(written, tmp_path))
 
 
+@pytest.mark.extended
 def test_anonymizing_keeps_the_questions_of_every_failed_query(tmp_path: Path) -> None:
     places = [problem["where"] for cut in CUTS.values() for problem in cut["problems"][:1]]
     cluster = cluster_of(failing(*places), tmp_path)

@@ -45,6 +45,7 @@ def november(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFa
     return Lab.open(folder / "november.hvlab")
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("reopened")
 def test_full_volume_and_its_old_checkpoint_are_facts(november: Lab) -> None:
     assert titles(november, Aspect.SPACE) == ["CSV3 is 97 % full"]
@@ -63,6 +64,7 @@ def test_vms_that_cannot_move_are_facts(november: Lab) -> None:
                 november.live_migrate(vm, node.name)
 
 
+@pytest.mark.extended
 def test_missing_witness_missing_update_and_shared_node_are_facts(november: Lab) -> None:
     assert not model_of(november.world.cluster).has_witness
     assert [node.name for node in november.nodes if "KB5046615" not in node.installation.updates] == ["HV03"]
@@ -81,12 +83,14 @@ def test_drive_keeps_its_warning_until_it_is_replaced(november: Lab) -> None:
     assert (titles(lab, Aspect.POOL_DRIVES), lab.pool.is_repairing) == ([], True)
 
 
+@pytest.mark.extended
 def test_validation_names_the_drive_and_the_missing_update(november: Lab) -> None:
     report = str([finding for test in november.validate().results for finding in test.findings])
     assert "Drive 4 of HV02 reports Predictive Failure." in report
     assert "KB5046615" in report
 
 
+@pytest.mark.extended
 def test_retired_drive_is_stated_although_all_volumes_are_healthy() -> None:
     assert titles(Lab.inventory(INVENTORIES / "december.json"), Aspect.POOL_DRIVES) == ["Drive 4 of HV02 has failed"]
 

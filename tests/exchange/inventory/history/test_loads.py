@@ -84,6 +84,7 @@ def test_cpu_usage_that_exceeds_the_host_is_a_share_of_each_vm(tmp_path) -> None
     assert findings_with(result, "adds up to 200 % of the host")
 
 
+@pytest.mark.extended
 def test_written_inventory_has_the_meaning_of_windows_and_keeps_loads_and_reserves(tmp_path) -> None:
     before = sample("todays-business")
     written = inventory_of(before)

@@ -131,6 +131,7 @@ def test_vm_without_its_switch_is_found_if_the_host_has_none_left(
     assert any("Default Switch" in problem.message for problem in start.check(cluster)) is is_found
 
 
+@pytest.mark.extended
 def test_copy_on_a_host_is_not_said_to_join_a_cluster(tmp_path: Path) -> None:
     lab = Lab.inventory(host_file(tmp_path))
     lab.ask("clone-vm", vm="TEST1", name="COPY")

@@ -175,6 +175,7 @@ def test_invalid_values_are_reported_and_replaced_by_defaults(tmp_path: Path) ->
     assert imported.record.heartbeat == HeartbeatSettings()
 
 
+@pytest.mark.extended
 def test_the_samples_have_what_real_clusters_have() -> None:
     controllers = [vm for vm in sample("small-business").vms if vm.name.startswith("DC")]
     assert [vm.anti_affinity for vm in controllers] == [("domain controllers",)] * 2

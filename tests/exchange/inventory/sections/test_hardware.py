@@ -97,6 +97,7 @@ def test_older_inventory_does_not_know_them_even_after_it_was_written_again(tmp_
             assert not any(source_of(cluster, detail, vm).is_known for vm in cluster.vms.values())
 
 
+@pytest.mark.extended
 def test_details_survive_writing_and_anonymizing(tmp_path: Path) -> None:
     content = realistic_inventory()
     vm_entry(content, "WEB").update(MemoryStatus="", MemoryDemand=0)

@@ -200,6 +200,7 @@ def test_each_step_that_stops_a_vm_checks_the_room_for_its_merge_and_only_an_exp
     assert {ShutDownVm, TurnOffVm, RestartWithMemory, ResizeVm, MoveVm} <= stopping
 
 
+@pytest.mark.extended
 def test_time_of_a_stop_includes_its_merge() -> None:
     lab = lab_after(_record(), (_START,))
     vm = lab.world.cluster.vms[OFF]

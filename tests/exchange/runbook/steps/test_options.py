@@ -201,6 +201,7 @@ def test_field_with_a_chosen_value_changes_the_script(field: str) -> None:
     assert instructions(lab, case.request) != instructions(lab, other)
 
 
+@pytest.mark.extended
 def test_dropped_option_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
     write = NewVm.statements
     monkeypatch.setattr(NewVm, "statements", lambda request, cluster: write(replace(request, vcpus=1), cluster))

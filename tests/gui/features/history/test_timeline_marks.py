@@ -92,6 +92,7 @@ def test_branches_as_text() -> None:
     assert free_name(lived, "Another") == "Another"
 
 
+@pytest.mark.extended
 @given(
     last=st.integers(0, 10**9 * 86_400 * 30),
     pixels=st.integers(50, 4_000),
@@ -190,6 +191,7 @@ def test_undo_removes_marks_and_look_back_keeps_them() -> None:
     assert marks.event_count == 5
 
 
+@pytest.mark.extended
 def test_a_flood_of_events_is_thinned_to_the_newest() -> None:
     marks = Marks()
     marks.add_events(tuple(event(number, number) for number in range(KEPT + KEPT // 10 + 1)))

@@ -55,6 +55,7 @@ def states(listed) -> dict[str, ConditionState]:
     return {condition.title: condition.state for condition in listed.conditions}
 
 
+@pytest.mark.extended
 def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> None:
     cluster = begin()
     first, second, _ = cluster.names
@@ -84,6 +85,7 @@ def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> N
         assert recording.nights() == [cluster.night]
 
 
+@pytest.mark.extended
 def test_stopped_service_is_no_restart_and_a_resume_without_one_is_not_done(begin: Begin) -> None:
     cluster = begin()
     cluster.simulated.apply(DrainNode(1))
@@ -98,6 +100,7 @@ def test_stopped_service_is_no_restart_and_a_resume_without_one_is_not_done(begi
     assert [turn.node for turn in cluster.night.coming] == [cluster.names[number] for number in (0, 2, 1)]
 
 
+@pytest.mark.extended
 def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[0]
@@ -114,6 +117,7 @@ def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -
     assert cluster.turn(0).new_updates == ()
 
 
+@pytest.mark.extended
 def test_node_without_the_updates_of_the_others_is_a_loose_end(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[1]
@@ -125,6 +129,7 @@ def test_node_without_the_updates_of_the_others_is_a_loose_end(begin: Begin) -> 
     assert loose_ends(cluster.night) == [f"{name} lacks KB9000001 and KB9000002, which another node got in this night."]
 
 
+@pytest.mark.extended
 def test_night_is_found_again_with_its_vms_after_an_unseen_restart(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[0]
@@ -138,6 +143,7 @@ def test_night_is_found_again_with_its_vms_after_an_unseen_restart(begin: Begin)
     assert (cluster.turn(0).is_rough, len(cluster.night.unwatched)) == (True, 1)
 
 
+@pytest.mark.extended
 def test_crash_of_a_waiting_node_is_not_its_turn(begin: Begin) -> None:
     cluster = begin()
     cluster.simulated.apply(CrashNode(2))
@@ -156,6 +162,7 @@ def test_no_drain_is_offered_while_cluster_aware_updating_runs(begin: Begin) -> 
     assert "Cluster-Aware Updating" in cluster.guidance.step.why_not
 
 
+@pytest.mark.extended
 def test_late_node_missed_window_and_stopped_vm_have_one_alarm_each(begin: Begin) -> None:
     # The plan takes 66 minutes. A drained node is late 17.5 minutes into its 10 for the updates.
     cluster = begin(window_minutes=70)

@@ -50,6 +50,7 @@ def test_script_names_the_cluster_with_its_domain_and_has_the_commands_that_are_
     assert "RequiredVersion" not in proposal.script
 
 
+@pytest.mark.extended
 def test_goal_has_only_the_new_disk_or_the_folder_of_the_copy(proposed):
     proposal = proposed("add disk")
     (path,) = proposal.goal.paths
@@ -61,6 +62,7 @@ def test_goal_has_only_the_new_disk_or_the_folder_of_the_copy(proposed):
     assert goal.settings.endswith(",true]"), "It's only complete once it has started."
 
 
+@pytest.mark.extended
 def test_commands_for_the_record_name_the_export(proposed):
     proposal = proposed("import")
     first = proposal.commands.splitlines()[0]
@@ -126,6 +128,7 @@ def test_nothing_is_proposed_if_the_runbook_comes_to_do_something_else(proposed,
         proposed("shut down")
 
 
+@pytest.mark.extended
 def test_pasted_commands_name_the_cluster_and_the_id_and_have_their_answers(proposed):
     migration = proposed("live migrate", domain="corp.example")
     assert "\n    $Cluster = 'PRACTICE.corp.example'\n" in migration.pasted

@@ -61,6 +61,7 @@ def _copy_on_host(cluster):
     return CloneVm(next(vm.id for vm in cluster.vms.values() if vm.name == "WEB1"), "COPY1", _NEW_ID)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("is_host", [False, True])
 def test_copy_is_off_and_disconnected_and_the_original_is_unchanged(tmp_path, is_host):
     record = host_record(_host_whose_vms_always_start()) if is_host else twin_record()
@@ -88,6 +89,7 @@ def test_gate_knows_the_commands_for_every_vm_of_the_practice_cluster():
     assert [request.title(cluster) for request in refused] == []
 
 
+@pytest.mark.extended
 def test_vm_that_is_off_gets_no_checkpoint(carried):
     off = next(vm for vm in carried.cluster.vms.values() if vm.state is VmState.OFF)
     assert "checkpoint" not in carried.prepare(replace(_COPY, vm=off.id)).change
@@ -118,6 +120,7 @@ def test_a_tenth_of_a_shared_volume_must_remain_beside_export_and_copy(spare_byt
     assert [problem.code for problem in objections(_COPY, _with_room(twin_record(), spare_bytes))] == codes
 
 
+@pytest.mark.extended
 def test_steps_on_the_original_and_on_the_same_name_wait_for_the_copy(carried):
     carried.send(carried.prepare(_COPY))
     carried.read(seconds=1)
@@ -178,6 +181,7 @@ _HARMFUL_SCRIPTS = {
 }
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("harm", _HARMFUL_SCRIPTS)
 def test_gate_refuses_a_script_that_removes_what_it_has_not_created(carried, monkeypatch, harm):
     write = import_and_clone.import_script

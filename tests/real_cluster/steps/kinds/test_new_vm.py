@@ -140,6 +140,7 @@ def create(carried: CarriedCluster, **changes):
     return step
 
 
+@pytest.mark.extended
 def test_vm_on_the_image_of_the_practice_cluster_is_created_off(connect):
     carried = connect(practice_record())
     (image,) = carried.cluster.detached_disks.values()
@@ -154,6 +155,7 @@ def test_vm_on_the_image_of_the_practice_cluster_is_created_off(connect):
         carried.prepare(wish(carried.cluster, guid=GUID.replace("1", "7")), {})
 
 
+@pytest.mark.extended
 def test_no_command_after_new_vm_finds_the_vm_by_its_name(connect):
     carried = connect(twin_record())
     proposal = carried.prepare(wish(carried.cluster), {})
@@ -323,6 +325,7 @@ def list_offered(carried):
     return None if unfinished is None else [type(request) for request in unfinished.requests]
 
 
+@pytest.mark.extended
 def test_finish_leaves_alone_what_was_changed_since_and_then_closes_the_failure(half_made):
     vm = newest_vm(half_made).id
     work_on(half_made, SetAdapter(vm, vlan=0), SetMemory(vm, MemorySettings(3 * GIB)), RenameVm(vm, "Other"))
@@ -334,6 +337,7 @@ def test_finish_leaves_alone_what_was_changed_since_and_then_closes_the_failure(
     assert not half_made.gate.steps[0].has_open_failure
 
 
+@pytest.mark.extended
 def test_finish_is_not_offered_for_a_later_vm_of_the_same_name(half_made):
     work_on(half_made, DeleteVm(newest_vm(half_made).id, delete_files=True))
     create_without_role(half_made, replace(wish(half_made.cluster), guid=f"abcdef00{GUID[8:]}"))

@@ -160,6 +160,7 @@ REFRESHING = (Kind.MEMORY, Kind.PROCESSORS, Kind.ADAPTER, Kind.ADD_ADAPTER, Kind
 REFRESHING += (Kind.REVERT, Kind.APPLY_CHECKPOINT)
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("revert")
 @pytest.mark.parametrize("code", [kind.value for kind in CASES])
 def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
@@ -185,6 +186,7 @@ def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
     assert trial.windows.sent == []
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", LOSING)
 def test_nothing_is_lost_with_the_second_box_clear(begin, kind):
     trial = begin(kind)
@@ -263,6 +265,7 @@ def test_nothing_is_lost_after_a_colleague_has_reset_the_vm(begin, kind):
     assert trial.windows.sent == []
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("30")
 @pytest.mark.parametrize("isolated_seconds", [30, 200])
 def test_a_step_is_not_blamed_for_the_vms_of_an_isolated_node(begin, isolated_seconds):
@@ -298,6 +301,7 @@ def test_backups_checkpoint_as_the_base_warns_in_a_lab_and_stops_a_real_apply(be
         assert [problem.code for problem in objections(request, cluster)] == ["backup-base"]
 
 
+@pytest.mark.extended
 def test_return_to_a_checkpoint_warns_of_whom_else_it_concerns(begin):
     trial = begin(Kind.REVERT)
     vm = trial.vm
@@ -314,6 +318,7 @@ def test_return_to_a_checkpoint_warns_of_whom_else_it_concerns(begin):
     assert warnings() == ["resynchronized"]
 
 
+@pytest.mark.extended
 def test_subtree_is_named_whole_and_kept_if_a_backup_owns_a_part(begin):
     kind, case = VARIANTS["delete a branch"]
     trial = begin(kind, case=case)
@@ -366,6 +371,7 @@ INTERRUPTIONS = {
 }
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("none", "read only", "colleague")
 @pytest.mark.parametrize("interruption", INTERRUPTIONS)
 def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, interruption):
@@ -479,6 +485,7 @@ def test_script_leaves_an_adapter_that_has_become_a_trunk(begin, mocks):
     assert "is 'Trunk'" in ran.said
 
 
+@pytest.mark.extended
 def test_start_that_ruins_another_vm_needs_the_second_box(tmp_path):
     record, gold, kid = record_with_base_image_vm()
     carried = CarriedCluster(tmp_path / "a.hvrec", SteppedSource(SimulatedCluster(record)))

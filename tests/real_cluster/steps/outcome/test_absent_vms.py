@@ -81,6 +81,7 @@ def describe_news(proposal):
 # When a VM is up
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("True")
 @pytest.mark.parametrize("is_uptime_read", [True, False])
 def test_an_early_heartbeat_does_not_end_the_wait_for_the_boot(carried, is_uptime_read):
@@ -117,6 +118,7 @@ def test_a_step_of_an_earlier_release_still_tells_of_the_heartbeat_and_awaits_no
 # Which VMs are asked about
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("other")
 @pytest.mark.parametrize("booting", [SECOND, FIRST], ids=["other", "own"])
 def test_a_selected_vm_that_somebody_has_just_restarted_is_waited_for(carried, booting):
@@ -128,6 +130,7 @@ def test_a_selected_vm_that_somebody_has_just_restarted_is_waited_for(carried, b
     assert list_named(answer.result(0)) == []
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("off")
 @pytest.mark.parametrize("trouble", ["off", "hangs", "silent node"])
 def test_a_selected_vm_that_is_not_coming_up_is_named_at_once_and_then_gone_without(carried, trouble):
@@ -144,6 +147,7 @@ def test_a_selected_vm_that_is_not_coming_up_is_named_at_once_and_then_gone_with
     assert carried.applied == [ShutDownVm(FIRST.id)]
 
 
+@pytest.mark.extended
 def test_a_vm_that_is_neither_selected_nor_one_of_a_step_is_not_asked_about(carried):
     carried.simulated.apply(TurnOffVm(SECOND.id))
     proposal = ask(carried, FIRST).result(0)
@@ -165,6 +169,7 @@ def test_a_vm_that_other_steps_are_about_to_stop_is_named(carried):
     assert list_named(ask(carried, FIRST).result(0)) == [SECOND]
 
 
+@pytest.mark.extended
 def test_the_other_vms_are_asked_about_again_at_the_moment_of_sending(carried):
     proposal = ask(carried, FIRST, selected=[SECOND]).result(0)
     carried.simulated.apply(ResetVm(SECOND.id))
@@ -204,6 +209,7 @@ def leave_first_off(carried, sent_count=1):
     return left
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("1-False-kinds0")
 @pytest.mark.parametrize(
     ("sent_count", "is_dismissed", "kinds"),
@@ -238,6 +244,7 @@ def test_a_checkpoint_of_a_vm_that_was_left_off_does_not_start_it(carried):
 # The end
 
 
+@pytest.mark.extended
 def test_a_sequence_ends_when_its_last_vm_is_up(carried):
     change_until_first_has_power(carried)
     carried.read(seconds=30)

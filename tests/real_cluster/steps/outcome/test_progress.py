@@ -108,6 +108,7 @@ def test_only_watched_nodes_are_asked_and_their_failures_end_with_the_step():
         assert not cluster.readings[-1].unanswered
 
 
+@pytest.mark.extended
 def test_step_has_its_node_watched_until_it_ends_and_is_not_done_by_its_progress(tmp_path):
     carried = CarriedCluster(tmp_path / "steps.hvrec")
     watched = []

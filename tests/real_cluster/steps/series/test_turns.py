@@ -57,6 +57,7 @@ def assert_skipped(series, vm, why):
 # Skipping
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("notes-6")
 @pytest.mark.parametrize("vm", [SECOND, THIRD])
 @pytest.mark.parametrize("subject", ["notes", "checkpoints", "disks"])
@@ -107,6 +108,7 @@ def test_band_names_the_step_after_a_skipped_one(series):
 # Waiting
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("migration")
 @pytest.mark.parametrize("work", ["migration", "notes", "checkpoint", "shutdown", "missed poll", "silent third node"])
 def test_moves_go_on_after_what_leaves_the_files_alone(series, work):

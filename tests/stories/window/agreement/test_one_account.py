@@ -57,6 +57,7 @@ def _check_links(qtbot, app: Application, outage: IncidentAccount) -> None:
         assert wanted.args == [outage.key]
 
 
+@pytest.mark.extended
 def test_all_places_agree_on_a_crash_in_a_lab(qtbot, furnished) -> None:
     app = furnished(RECORD)
     _open_health(app)

@@ -33,6 +33,7 @@ def _overview_tile(app, vm):
     return next(tile for card in cards for tile in card.tiles if tile.vm == vm.id)
 
 
+@pytest.mark.extended
 def test_overview_and_summary_have_the_same_memory_in_use(qtbot, furnished):
     app = furnished(small_record())
     select_object(app, Ref(Kind.CLUSTER))

@@ -28,6 +28,7 @@ def user(qtbot, furnished):
     return user
 
 
+@pytest.mark.extended
 def test_paused_vm_asks_for_space_only_until_it_has_some(user):
     window = user.app.window
     line = window.panes.page.status_line

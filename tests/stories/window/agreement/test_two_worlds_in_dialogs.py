@@ -110,6 +110,7 @@ def _dialog_names(world: list[Shown]) -> set[str]:
     return {shown.place.partition(" ")[0] for shown in world}
 
 
+@pytest.mark.extended
 def test_expand_disk_draws_no_size_that_was_not_read(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
