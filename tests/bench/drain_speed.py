@@ -55,11 +55,10 @@ def _frame_ms(dialog: MovesDialog, draw: Callable[[], None]) -> float:
 
 
 def _frames_ms(app: Opened, dialog: MovesDialog) -> dict[str, list[float]]:
-    """Draw the dialog, its list and its picture in turns, in place of their own timers."""
+    """Draw the dialog and its picture in turns, in place of their own timers."""
     dialog._redraw_timer.delay_ms = _NEVER_MS
     dialog.view.picture._draw_timer.blockSignals(True)
-    dialog.list._draw_timer.blockSignals(True)
-    drawers = {"answer and graph": dialog.redraw, "list": dialog.list._draw, "picture": dialog.view.picture._draw}
+    drawers = {"answer and table": dialog.redraw, "picture": dialog.view.picture._draw}
     frames_ms: dict[str, list[float]] = {name: [] for name in drawers}
     for _ in range(_FRAMES):
         for name, draw in drawers.items():
@@ -90,7 +89,7 @@ def main() -> int:
         hands.does("the drain begins", dialog.job.send, seconds=sized(3.0, 0.0))
         hands.wait_until(lambda: bool(dialog.job.operations))
         slow_ms = max(_report(name, frames_ms) for name, frames_ms in _frames_ms(app, dialog).items())
-        moves = dialog.list.moves
+        moves = dialog.view.moves
         moved = sum(move.has_arrived for move in moves)
         say(f"{len(app.bridge.cluster.vms):,} VMs, of which {len(moves)} are drained and {moved} have moved")
         if len(sys.argv) > 2:

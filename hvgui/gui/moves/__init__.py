@@ -1,4 +1,4 @@
-"""What Drain, Balance and Migrate of several VMs share: a list of migrations, the cluster's picture, and graphs.
+"""What Drain, Balance and Migrate of several VMs share: the rows of their migrations, and the cluster's picture.
 
-A job describes its work as `move.VmMove`s. `move_list.MoveList` and `view.MovesView` show them.
+A job describes its work as `move.VmMove`s, and `view.MovesView` shows them.
 """

@@ -3,35 +3,32 @@
 from typing import Any
 
 from hvgui.cluster.results.brief import Brief
-from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.moves.move import VmMove
-from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.moves.view import MovesView
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.graph_dialog import WIDTH_FOR_CARDS
 
 
 class MovesDialog[J: Job[Any]](JobDialog[J]):
-    """Connects the list with the view, and opens the migration of a VM."""
+    """Shows the migrations without steering, and opens that of a VM."""
 
     min_opening_width = WIDTH_FOR_CARDS
 
-    def __init__(self, context: CommandContext, job: J, page: Page, move_list: MoveList, view: MovesView) -> None:
+    def __init__(self, context: CommandContext, job: J, page: Page, view: MovesView) -> None:
         super().__init__(context, job, page, view)
-        self.list = move_list
         self.view = view
+        self.memory_chart = view.add_chart(tr("Memory still to move"), Quantity.BYTES)
         self._plain_brief = Brief("")
         self._brief_with_guesses = Brief("")
-        view.share_selection(move_list)
         view.switched.connect(self.redraw)
-        move_list.opened.connect(self._open_move)
-        view.lanes.opened.connect(self._open_lane)
-        view.picture.vm_opened.connect(self._open_vm)
+        view.opened.connect(self._open_move)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self.redraw_soon)
 
@@ -41,15 +38,6 @@ class MovesDialog[J: Job[Any]](JobDialog[J]):
             self._plain_brief = brief
             self._brief_with_guesses = with_guesses(brief, self.job.cluster)
         return self._brief_with_guesses
-
-    def _open_lane(self, move: VmMove) -> None:
-        """A single click shouldn't lead to the main window, so a VM without a migration is only selected."""
-        if move.task is not None:
-            self._open_move(move)
-
-    def _open_vm(self, vm: VmId) -> None:
-        move = next((move for move in self.list.moves if move.vm == vm), None)
-        self._open_move(move or VmMove(vm, "", 0))
 
     def _open_move(self, move: VmMove) -> None:
         """A VM that has no migration yet is shown in the main window."""

@@ -97,11 +97,13 @@ class VmMove(msgspec.Struct, eq=False):
     """Why the VM stays, or what else is to know."""
     risk: str = ""
     """Why the move may fail on the real cluster, although it succeeds in the forecast."""
+    round: int = 0
+    """Its round in a plan, which can move a VM twice."""
 
     @property
-    def state(self) -> object:
-        """What the move's texts depend on, except for the clock and its progress."""
-        return self.vm, self.target, self.task, self.expected, self.status
+    def key(self) -> VmId | tuple[VmId, int]:
+        """What tells its row from the others."""
+        return (self.vm, self.round) if self.round else self.vm
 
     @property
     def is_running(self) -> bool:

@@ -61,6 +61,8 @@ class MigrationChoices:
         choices = replace(self, kind=kind, ignores_rules=request.ignore_affinity_rules)
         if isinstance(request, LiveMigrate):
             choices = replace(choices, network=request.network, queue=request.queue)
+        if request.vm in self.pinned:
+            return replace(choices, pinned={**self.pinned, request.vm: request.to})
         if len(self.vms) == 1 or self.target is not None:
             choices = replace(choices, target=request.to)
         return choices

@@ -328,8 +328,8 @@ def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window
     choose_all(window)
     window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None)
     dialog = window.findChild(QDialog, "migrate dialog")
-    qtbot.waitUntil(lambda: dialog.page.list.model().rowCount() == 1000)
-    assert dialog.page.list.current_move is None
+    qtbot.waitUntil(lambda: dialog.several_vms.table.model.rowCount() == 1000)
+    assert dialog.several_vms.table.current_key == dialog.job.shown_vm
     dialog.close()
     window.registry.give(BY_ID["vm.settings"], "failover")
     settings, cluster = window.findChild(QDialog, "settings dialog"), window.context.cluster

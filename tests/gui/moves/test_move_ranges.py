@@ -60,8 +60,8 @@ def test_row_only_says_that_connections_are_lost_if_the_fast_end_loses_them(tmp_
     result = replace(task.result, blackout_seconds=timeouts * cluster.profile.tcp_timeout_seconds, connections_lost=5)
     course = MoveCourse.of_task(replace(task, result=result))
     move = VmMove(vm.id, vm.name, vm.memory_bytes, task.target, course)
-    bridge = SimpleNamespace(cluster=cluster, following=None, time_ns=0)
-    assert row_of(move, bridge, is_sent=False).figures.endswith(words)
+    job = SimpleNamespace(cluster=cluster, backend=SimpleNamespace(is_simulated=True), phase=JobPhase.DRAFTING)
+    assert row_of(move, job, now_ns=0).tip.endswith(words)
 
 
 def test_result_of_a_night_names_whose_clients_noticed_and_for_how_long(tmp_path: Path) -> None:

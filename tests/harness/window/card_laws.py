@@ -128,7 +128,7 @@ def _of_counts(dialog: JobDialog, brief: Brief) -> Iterator[str]:
     on_card = re.search(r"(\d+) of \d+ VMs (will move|can start)", brief.text)
     if not job.is_for_several or on_card is None:
         return
-    moves = dialog.page.list.moves
+    moves = dialog.several_vms.overview.moves
     in_list = sum(move.is_ahead or (move.vm in job.draft.leaders and move.status is not None) for move in moves)
     if not int(on_card[1]) == count_on_button(dialog) == in_list:
         yield f"the card counts {on_card[1]} VMs, the button {count_on_button(dialog)}, and the list {in_list}"

@@ -127,14 +127,14 @@ def test_canceling_ends_the_running_migration_and_begins_no_other(story_of):
     story = story_of(uneven())
     story.start()
     story.dialog.redraw()
-    story.dialog.list.opened.emit(story.dialog.list.moves[0])
+    story.dialog.view.table.view.opened.emit(0)
     assert visible_widget(story.app, MigrateDialog).job.vms == (story.job.parts[0].vm,)
     story.dialog.buttons.stop.click()
     assert story.play_until_halted() is JobPhase.CANCELED
     assert story.job.parts[0].task.state is TaskState.CANCELLED
     assert story.answer.startswith("The plan was stopped")
     assert story.dialog.answer.brief.figures_text.startswith("0 of ")
-    assert story.dialog.list.rows()[-1].status == "Not begun"
+    assert story.dialog.view.table.rows()[-1].reason.startswith("Not begun")
 
 
 @pytest.mark.thorough
@@ -174,7 +174,7 @@ def test_a_move_that_load_balancing_has_overtaken_is_skipped(story_of):
     story.job.follow(Frame(story.bridge.time_ns, story.bridge.pace, events=(event,)))
     assert story.play_until_halted() is JobPhase.DONE
     assert story.answer.startswith(f"Load balancing moved {last.vm_name} meanwhile")
-    assert (last.task, story.dialog.list.rows()[-1].status) == (None, "Skipped")
+    assert (last.task, story.dialog.view.table.rows()[-1].reason.partition(".")[0]) == (None, "Skipped")
 
 
 @pytest.mark.thorough
@@ -237,7 +237,7 @@ def test_menus_keep_a_vm_and_empty_a_node(story_of):
     story = story_of(uneven())
     first = story.job.draft.moves[0]
     trigger(story.dialog.menu_of(vm_ref(first.vm)).actions()[0])
-    assert story.job.draft.is_checking and story.dialog.list.moves, "the last plan stays in view"
+    assert story.job.draft.is_checking and story.dialog.view.moves, "the last plan stays in view"
     assert first.vm not in {move.vm for move in story.planned().moves}
     trigger(story.dialog.menu_of(node_ref(first.target)).actions()[0])
     assert all(move.target != first.target for move in story.planned().moves)

@@ -97,7 +97,8 @@ def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, f
     qtbot.waitUntil(lambda: reason in dialog.answer.text)
     assert "NODE1 goes from 9" in dialog.answer.text
     (tip,) = cluster.tips.all
-    assert [(move.vm, move.target) for move in dialog.list.moves] == [(tip.vm, tip.target)]
+    assert [(move.vm, move.target) for move in dialog.view.moves] == [(tip.vm, tip.target)]
+    dialog.view.chart_button.click()
     (curve,) = dialog.load_chart.curves
     assert (len(curve.measured[1]), curve.forecast[1][-1]) == (30, tip.source_after)
     qtbot.waitUntil(lambda: any(detail.link == "Loads" for detail in dialog.answer.brief.details))

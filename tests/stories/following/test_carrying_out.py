@@ -318,8 +318,8 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
         if ref is node:
             dialog.redraw()
             assert dialog.job.phase is JobPhase.DONE
-            assert dialog.list.moves
-            assert all(move.has_arrived for move in dialog.list.moves)
+            assert dialog.view.moves
+            assert all(move.has_arrived for move in dialog.view.moves)
             dialog.close()
     assert not admin.grown
 

@@ -152,7 +152,7 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     dialog = visible_widget(followed.app, DrainDialog)
     assert dialog.answer.text.startswith("Draining HV01\nThe time is that of the forecast.")
     assert re.match(r".* left, \d+ of \d+ moved", dialog.answer.brief.figures_text)
-    assert dialog.view.lanes.isVisible()
+    assert dialog.view.table.isVisible()
     dialog.view.chart_button.click()
     chart = dialog.count_chart
     assert chart.isVisible()
@@ -162,15 +162,15 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
         followed.read(5)
     assert band.text.startswith("The drain of HV01 is complete.") and f"{count} of {count} moved" in band.text
     assert re.search(r"(?s)The drain of HV01 is complete.*That was .*forecast\.", _text(dialog))
-    assert (chart.curve("Measured").measured[1][-1], len(dialog.list.moves)) == (0, count)
+    assert (chart.curve("Measured").measured[1][-1], len(dialog.view.moves)) == (0, count)
     _open_task(followed, followed.cluster.operations.ended[0].id)
     assert visible_widget(followed.app, DrainDialog) is dialog
 
-    row = dialog.list.rows()[1]
-    assert row.status.startswith("Moved, forecast ")
-    dialog.list.opened.emit(dialog.list.moves[1])
+    row = dialog.view.table.rows()[1]
+    assert row.tip.startswith("The forecast was ")
+    dialog.view.table.view.opened.emit(1)
     moved = _text(visible_widget(followed.app, MigrateDialog))
-    assert f"{row.name} moved to " in moved and f"{row.figures.partition(',')[0]} in all" in moved
+    assert f"{row.name} moved to " in moved and f"{row.takes} in all" in moved
 
 
 @pytest.mark.thorough

@@ -202,7 +202,7 @@ def test_drain_is_forecast_again_when_its_range_was_narrowed(qtbot, real):
     before = dialog.guess.time_range.text
     assert before in dialog.answer.text
     dialog.view.chart_button.click()
-    assert dialog.view.chart.curves[0].edges, "the range is drawn as a band"
+    assert dialog.memory_chart.curves[0].edges, "the range is drawn as a band"
     press(qtbot, dialog, "narrow range")
     if dialog.guess.time_range.san is None:
         enter(qtbot, real, "migration time page", "90 s")

@@ -8,6 +8,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.new_lab.import_cluster import ReadClusterPage
+from hvgui.gui.features.nodes.drain.job import DrainJob
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
@@ -66,8 +67,9 @@ def test_drain_says_that_its_target_was_not_read(furnished):
     app = furnished(cluster_of(inventory).record())
     vm = app.bridge.cluster.vms[VmId(0)]
     move = VmMove(vm.id, vm.name, vm.memory_bytes, target=NodeId(1))
-    assert row_of(move, app.bridge, is_sent=False).route == "To FIR (not read)"
-    assert row_of(replace(move, target=NodeId(0)), app.bridge, is_sent=False).route == "To PINE"
+    job = DrainJob(app.bridge)
+    assert row_of(move, job, now_ns=0).target == "FIR (not read)"
+    assert row_of(replace(move, target=NodeId(0)), job, now_ns=0).target == "PINE"
 
 
 @pytest.mark.thorough

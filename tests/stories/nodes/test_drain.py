@@ -82,7 +82,7 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
     assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
     run_command(app, "node.drain")
     dialog = visible_widget(app, DrainDialog)
-    assert [row.status for row in dialog.list.rows()] == ["Calculating..."] * 3, "before the forecast arrives"
+    assert [row.reason for row in dialog.view.table.rows()] == ["Calculating..."] * 3, "before the forecast arrives"
     assert dialog.view.picture.cards.placed.cards[FIRST].card.state == "To drain"
 
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
@@ -92,14 +92,15 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
     assert cluster.nodes[FIRST].state is NodeState.UP, "a forecast changes nothing"
     targets = outlines(dialog)
     assert targets.keys() == {0, 1, 2}
-    forecasts = [move.course for move in dialog.list.moves]
-    assert (dialog.view.lanes.isVisible(), dialog.list.isVisible()) == (True, False)
+    forecasts = [move.course for move in dialog.view.moves]
+    assert dialog.view.table.isVisible() and dialog.view.picture.isVisible()
+    assert dialog.view.table.model.steering is None
     assert dialog.form.isAncestorOf(dialog.answer.remarks)
-    assert dialog.view.lanes.text_of(0).endswith(format_seconds(round_forecast(forecasts[0].blackout_seconds)))
-    assert {move.vm: move.target for move in dialog.view.lanes.moves} == targets
+    assert dialog.view.table.model.text_of(0).endswith(format_seconds(round_forecast(forecasts[0].blackout_seconds)))
+    assert {move.vm: move.target for move in dialog.view.moves} == targets
     dialog.view.chart_button.click()
-    assert dialog.list.isVisible()
-    _, forecast_bytes = dialog.view.chart.curves[0].forecast
+    assert dialog.view.table.isVisible() and not dialog.view.picture.isVisible()
+    _, forecast_bytes = dialog.memory_chart.curves[0].forecast
     assert (forecast_bytes[0], forecast_bytes[-1]) == pytest.approx((6 * GIB, 0), abs=1000)
 
     send(qtbot, app, dialog)
@@ -107,17 +108,18 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
     button = app.window.panes.page.header.commands.buttons[0]
     qtbot.waitUntil(lambda: not button.isEnabled())
     assert button.command == "node.drain", "a second click doesn't cancel the drain"
-    assert [row.status.split()[-1] for row in dialog.list.rows()] == ["left", "s", "s"]
-    assert 4 * GIB < dialog.view.chart.curves[0].measured[1][-1] < 6 * GIB
+    assert [row.takes.split()[-1] for row in dialog.view.table.rows()] == ["left", "s", "s"]
+    assert 4 * GIB < dialog.memory_chart.curves[0].measured[1][-1] < 6 * GIB
 
     finish(qtbot, dialog)
     qtbot.waitUntil(lambda: button.command == "node.resume")
     assert {vm.id: vm.owner for vm in cluster.vms.values()} == targets
-    for row, forecast in zip(dialog.list.rows(), forecasts, strict=True):
+    for row, forecast in zip(dialog.view.table.rows(), forecasts, strict=True):
         blackout = format_seconds(forecast.blackout_seconds)
-        assert row.figures == f"{format_seconds(forecast.seconds)}, blackout {blackout}"
+        assert (row.takes, row.cells[1].text) == (format_seconds(forecast.seconds), blackout)
     assert dialog.answer.brief.rating is Rating.GOOD
-    assert dialog.view.chart.curves[0].measured[1][-1] == pytest.approx(0, abs=1000)
+    assert dialog.memory_chart.curves[0].measured[1][-1] == pytest.approx(0, abs=1000)
+    dialog.view.picture_button.click()
     assert not outlines(dialog)
 
 
@@ -136,16 +138,16 @@ def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
     app = furnished(three_on_first_node(possible_owners=(FIRST,)))
     dialog = opened(qtbot, app)
     assert "VM00 can't leave" in dialog.answer.text
-    assert dialog.list.rows()[-1][:2] == ("VM00", "Stays")
+    assert dialog.view.table.model.text_of(2).startswith("VM00\nMemory: 2 GB\nStays")
     assert dialog.buttons.main.text() == "&Drain anyway"
     send(qtbot, app, dialog)
     assert (dialog.answer.brief.sentence, dialog.answer.brief.rating) == ("VM00 can't move", Rating.BAD)
     finish(qtbot, dialog)
     assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.FAILED, Rating.BAD)
-    assert dialog.list.rows()[-1][:2] == ("VM00", "Stayed")
+    assert dialog.view.table.model.text_of(2).startswith("VM00\nMemory: 2 GB\nStayed")
     assert "2 of 3 moved" in dialog.answer.brief.figures_text
     dialog.view.chart_button.click()
-    assert dialog.view.chart.curves[0].measured[1][-1] == pytest.approx(2 * GIB)
+    assert dialog.memory_chart.curves[0].measured[1][-1] == pytest.approx(2 * GIB)
 
 
 @pytest.mark.thorough
@@ -167,8 +169,8 @@ def test_a_drain_that_was_begun_elsewhere_opens_with_its_migrations(qtbot, furni
     app.window.panes.tasks.opened.emit(Ref(Kind.TASK, cluster.operations.running[0].id))
     dialog = visible_widget(app, DrainDialog)
     qtbot.waitUntil(lambda: len(outlines(dialog)) == 3)
-    dialog.list.choose(VmId(0))
-    qtbot.keyClick(dialog.list, Qt.Key.Key_Return)
+    dialog.view.table.select(VmId(0))
+    qtbot.keyClick(dialog.view.table.view, Qt.Key.Key_Return)
     assert visible_widget(app, MigrateDialog).job.vms == (0,)
     dialog.buttons.stop.click()
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.CANCELED)
@@ -230,7 +232,7 @@ def test_another_node_is_chosen_in_the_picture(qtbot, furnished):
     cards.go_to(node_ref(NodeId(1)))
     qtbot.keyClick(cards, Qt.Key.Key_Space)
     qtbot.waitUntil(lambda: "No VM has to move" in dialog.answer.text)
-    assert (dialog.windowTitle(), dialog.list.rows()) == ("Drain NODE2", [])
+    assert (dialog.windowTitle(), dialog.view.table.rows()) == ("Drain NODE2", [])
 
 
 @pytest.mark.thorough
@@ -308,7 +310,7 @@ def test_vm_whose_last_migration_failed_is_marked_and_leads_the_answer(qtbot, fu
     dialog = opened(qtbot, furnished(with_failed_migration_of(VmId(1), three_on_first_node())))
     assert dialog.answer.brief.sentence.startswith("The last live migration of VM01 has failed.")
     assert dialog.answer.brief.rating is Rating.WARNING
-    marked = [(row.name, row.status) for row in dialog.list.rows() if row.rating.is_trouble]
+    marked = [(row.name, row.cells[1].text) for row in dialog.view.table.rows() if row.rating.is_trouble]
     assert marked == [("VM01", "May fail")]
 
 

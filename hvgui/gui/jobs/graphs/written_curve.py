@@ -67,7 +67,7 @@ def written_by_vm(job: Job[Any], course: VmCourse, size_bytes: float, span: Span
     foreseen_times, left_bytes = _foreseen_left(job, course)
     whole_bytes = max(size_bytes, float(left_bytes.max(initial=0.0)))
     past = [(min(span[0], now_seconds), 0.0), (min(start_seconds, now_seconds), 0.0)]
-    if course.vm in job.readings.written_by_vm:
+    if course.vm is not None and course.vm in job.readings.written_by_vm:
         readings = zip(*job.readings.written_by_vm[course.vm].line(now_seconds), strict=True)
         past += [reading for reading in readings if start_seconds < reading[0] < end_seconds]
     is_complete = writing.stage is not LaneStage.ABANDONED

@@ -123,7 +123,7 @@ class Lanes(PaintedGraph):
             legend = QRectF(0, 0, self.width(), self.title_room.height()).adjusted(self.title_room.width(), 0, -2, -4)
             lanes.paint_legend(legend, tr("Forecast" if job.drawn_range is None else "At an assumed speed"), RIGHT)
             for labels, place in zip(self._lanes.values(), places, strict=True):
-                self._paint_labels(painter, labels, place)
+                self._paint_ends(painter, labels, place)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
         now_seconds = in_seconds(self._now_ns)
         began_seconds = now_seconds if job.times.began_seconds is None else job.times.began_seconds
@@ -136,7 +136,7 @@ class Lanes(PaintedGraph):
         if has_bars and self.shows_now:
             lanes.paint_now(now_seconds)
 
-    def _paint_labels(self, painter: QPainter, lane: LaneLabels, place: QRectF) -> None:
+    def _paint_ends(self, painter: QPainter, lane: LaneLabels, place: QRectF) -> None:
         inks = self.inks
         name_width, target_width = _label_widths(inks, place, list(self._lanes.values()))
         corner = QPointF(place.left() + _GAP / 2, round(place.center().y() - _ICON_PIXELS / 2))

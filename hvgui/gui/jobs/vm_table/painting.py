@@ -6,6 +6,7 @@ from typing import NamedTuple
 from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QFontMetrics, QPainter
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
 from hvgui.gui.jobs.lanes.painting import SIGNS, LanePainter, LaneScale
@@ -109,8 +110,8 @@ class RowPlaces(NamedTuple):
                 break
             if entry.cell_of(row).text:
                 place.setLeft(cell.right() + 2 * GAP)
-        if link := self.link(inks, row):
-            place.setRight(link.left() - GAP)
+        if link_text(row):
+            place.setRight(self.link(inks, row).left() - GAP)
         return place
 
 
@@ -163,6 +164,8 @@ class RowPainter:
         row = self._row
         inks = self._inks
         sign = row.sign or SIGNS[row.rating]
+        if row.reason and row.rating is Rating.UNKNOWN:
+            sign = ("info-circle", Ink.MUTED)  # It doesn't wait for anything.
         if self._look.is_ticked is None:
             self._paint_icon(sign, place.left())
         else:
@@ -223,8 +226,7 @@ class RowPainter:
         inks = self._inks
         is_disabled = row.cure is None and bool(row.why_not_cancel)
         ink = faded(inks.muted, 0.6) if is_disabled else inks.accent
-        if place := self._places.link(inks, row):
-            write(self._painter, place, link_text(row), inks.body, ink, RIGHT)
+        write(self._painter, self._places.link(inks, row), link_text(row), inks.body, ink, RIGHT)
 
 
 def _within(text: str, metrics: QFontMetrics, place: QRectF) -> str:

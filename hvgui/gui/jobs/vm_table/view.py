@@ -163,7 +163,7 @@ class VmTableView[K: Hashable](QTreeView):
 
     def _below_target(self, number: int) -> QPoint:
         places = self.places_of(number)
-        cell = places.cell(Content.TARGET) or places.cell(Content.NAME)
+        cell = places.cell(Content.TARGET if self.has_target_menus else Content.NAME)
         return self.viewport().mapToGlobal(cell.bottomLeft().toPoint())
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:

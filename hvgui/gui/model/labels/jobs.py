@@ -4,6 +4,11 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import tr
 
 
+def select_a_vm() -> str:
+    """Return why the main button is disabled while all rows of several VMs are cleared."""
+    return tr("Select at least one VM.")
+
+
 def solve_first() -> str:
     """Return the reason for disabling the main button when the answer already explains the problem."""
     return tr("Fix the problem above first.")

@@ -481,7 +481,6 @@ def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], Open
 def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     context = dialogs_of(streaming_record(vms=3))
     dialog = context.open(vms=3)
-    assert dialog.page.list is not None
     assert dialog.page.form.choices.queue
     assert _answer(dialog) == ("Calculating the forecast for 3 VMs...", "muted")
     dialog.job.send()
@@ -495,9 +494,9 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     )
     play(context.bridge, context.session, [Frame(90 * NANOSECONDS, Pace(), ended_tasks=(failed,))])
     dialog.redraw()
-    rows = dialog.page.list.rows()
-    assert [row.status for row in rows] == ["Not noticed", "Failed", "Waiting"]
-    assert rows[0].figures == "43 s, blackout 120 ms"
+    moved, crashed, waiting = dialog.several_vms.table.rows()
+    assert (moved.takes, moved.cells[1].text, moved.rating.name) == ("43 s", "120 ms", "GOOD")
+    assert (crashed.reason, waiting.takes) == ("Failed. NODE2 crashed.", "Waiting")
     assert _spoken(dialog) == ("NODE2 crashed; Moving 3 VMs; 0 in progress, 1 queued; 1 of 3 moved.", "bad")
     assert dialog.buttons.cancel.text() == "Run in &background", "one of them still runs"
 
@@ -518,8 +517,7 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     record = streaming_record(vms=2)
     there = msgspec.structs.replace(record.vms[0], owner=NodeId(1))
     dialog = dialogs_of(msgspec.structs.replace(record, vms=(there, record.vms[1]))).open(vms=2, target=1)
-    assert dialog.page.list is not None
-    assert dialog.page.list.rows()[0].status == "Already there"
+    assert dialog.several_vms.table.rows()[0].reason == "Already there"
     assert (dialog.buttons.main.text(), _answer(dialog)[1]) == ("&Migrate 1 of 2", "muted")
     assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 

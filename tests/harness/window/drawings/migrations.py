@@ -25,9 +25,7 @@ def drawn_pairs(dialog: JobDialog) -> Iterator[Pair]:
         yield from _of_memory_line(dialog, task)
         yield from _of_other_lines(dialog, task)
     if dialog.several_vms is not None:
-        yield from _of_lanes(dialog, tasks)
-        yield from _of_list(dialog, tasks)
-        yield from _of_memory_to_move(dialog, tasks)
+        yield from _of_rows(dialog, tasks)
 
 
 def listed_pairs(dialog: JobDialog) -> Iterator[Pair]:
@@ -125,55 +123,27 @@ def _of_other_lines(dialog: JobDialog, task: Task) -> Iterator[Pair]:
 # Several VMs
 
 
-def _of_lanes(dialog: JobDialog, tasks: dict[int, Task]) -> Iterator[Pair]:
-    lanes = dialog.several_vms.overview.lanes
-    if not lanes.isVisible():
-        return
+def _of_rows(dialog: JobDialog, tasks: dict[int, Task]) -> Iterator[Pair]:
+    table = dialog.several_vms.table
     cluster = dialog.job.cluster
-    for (number, labels), bars in zip(lanes._lanes.items(), lanes._bars, strict=True):
-        task = tasks.get(lanes.moves[number].vm)
-        if task is None or task.vm not in cluster.vms:
+    is_draft = dialog.job.phase is JobPhase.DRAFTING
+    for vm, row in zip(table.model.keys, table.rows(), strict=True):
+        task = tasks.get(vm)
+        if task is None or vm not in cluster.vms or row.reason:
             continue
-        names = [cluster.vms[task.vm].name, f"to {cluster.nodes[task.target].name}"]
-        yield Pair("the names of a lane", [labels.name, labels.target], names)
-        yield Pair("the stages of a lane", [bar.stage.value for bar in bars], ["Set up", "Copy", "Blackout"])
+        names = [cluster.vms[vm].name, cluster.nodes[task.target].name]
+        yield Pair("the names in a row", [row.name, row.target.partition(",")[0]], names)
+        yield Pair("the time in a row", row.takes, format_seconds(in_seconds(task.ended_ns - start_ns_of(task))))
+        yield Pair("the stages of a lane", [bar.stage.value for bar in row.stretches], ["Set up", "Copy", "Blackout"])
         moments = _moments_of(dialog, task)
-        for bar, start, end in zip(bars, moments, moments[1:], strict=False):
+        for bar, start, end in zip(row.stretches, moments, moments[1:], strict=False):
             yield Pair("the start of a lane's bar", in_seconds(bar.start_ns), start, tolerance=0.0)
             yield Pair("the end of a lane's bar", in_seconds(bar.end_ns), end, tolerance=0.0)
-            yield Pair("the look of a lane's bar", bar.is_forecast, dialog.job.phase is JobPhase.DRAFTING)
-        if dialog.job.phase is JobPhase.DONE:
-            yield Pair("the end of a lane", labels.ending, f"{format_seconds(task.result.blackout_seconds)} blackout")
-
-
-def _of_list(dialog: JobDialog, tasks: dict[int, Task]) -> Iterator[Pair]:
-    cluster = dialog.job.cluster
-    moves = dialog.page.list
-    for move, row in zip(moves.moves, moves.rows(), strict=True):
-        task = tasks.get(move.vm)
-        if task is None or task.vm not in cluster.vms or move.status is not None:
-            continue
-        names = [cluster.vms[task.vm].name, f"To {cluster.nodes[task.target].name}"]
-        yield Pair("the names in the list of migrations", [row.name, row.route], names)
-        duration = format_seconds(in_seconds(task.ended_ns - start_ns_of(task)))
-        yield Pair("the time in the list of migrations", row.figures.partition(",")[0], duration)
-        if dialog.job.phase is JobPhase.DRAFTING and row.status.endswith("B"):
-            size = format_bytes(cluster.vms[task.vm].assigned_bytes)
-            yield Pair("the size in the list of migrations", row.status, size)
-
-
-def _of_memory_to_move(dialog: JobDialog, tasks: dict[int, Task]) -> Iterator[Pair]:
-    job = dialog.job
-    chart = dialog.several_vms.overview.chart
-    if not chart.isVisible() or tasks.keys() != set(job.vms):
-        return
-    (curve,) = chart.curves
-    left_bytes = 0
-    if job.phase is JobPhase.DRAFTING:
-        left_bytes = sum(job.cluster.vms[vm].assigned_bytes for vm in tasks)
-        last_seconds = max(_moments_of(dialog, task)[-1] for task in tasks.values())
-        yield Pair("the moment at which all has moved", float(curve.forecast[0][-1]), last_seconds, 0.001)
-    yield Pair("the memory still to move", round(float(curve.measured[1][-1]), -3), left_bytes)
+            yield Pair("the look of a lane's bar", bar.is_forecast, is_draft)
+        if is_draft:
+            yield Pair("the size in a row", row.cells[0].text, format_bytes(cluster.vms[vm].assigned_bytes))
+        else:
+            yield Pair("the blackout in a row", row.cells[1].text, format_seconds(task.result.blackout_seconds))
 
 
 # The form

@@ -144,7 +144,7 @@ def test_vms_of_one_name_are_told_apart_until_one_is_renamed(qtbot, furnished, g
 
     assert [text[:8] for text in in_tree()] == ["WEB (ID "] * 2
     dialog = open_migrate_dialog(app.window, app.bridge, twins, TaskKind.LIVE_MIGRATION, None)
-    assert {row.name for row in dialog.page.list.rows()} == in_tree()
+    assert {row.name for row in dialog.several_vms.table.rows()} == in_tree()
     dialog.close()
     app.bridge.submit(RenameVm(twins[1], "SHOP"))
     qtbot.waitUntil(lambda: in_tree() == {"WEB", "SHOP"})

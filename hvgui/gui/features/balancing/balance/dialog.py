@@ -4,10 +4,11 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from PySide6.QtCore import QObject, QPoint, Qt
+from PySide6.QtCore import QObject, QPoint
 from PySide6.QtWidgets import QCheckBox, QMenu
 
 from hvgui.cluster.results.brief import Brief, extended
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.balancing.balance import export
@@ -101,7 +102,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
     def __init__(
         self, context: CommandContext, job: BalanceJob, form: BalanceForm, view: MovesView, cluster_view: ClusterView
     ) -> None:
-        super().__init__(context, job, form, form.list, view)
+        super().__init__(context, job, form, view)
         self.form = form
         self.load_chart = view.add_chart(tr("Load"), Quantity.SHARE)
         self._loads = LoadRequester(job.bridge, self)
@@ -110,8 +111,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
         self._loads.request()
         self._add_buttons()
         form.automatic_wanted.connect(self._show_automatic_balancing)
-        self.list.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
-        self.list.customContextMenuRequested.connect(self._open_menu_of_list)
+        view.table.add_commands = self._add_commands_of_row
         view.picture.cards.menu_wanted.connect(self._open_menu_of_picture)
 
     def _add_buttons(self) -> None:
@@ -176,6 +176,14 @@ class BalanceDialog(MovesDialog[BalanceJob]):
     def menu_of(self, ref: Ref) -> QMenu:
         """Return the menu for a VM or a node."""
         menu = popup_menu(self, "plan menu")
+        self._add_commands(menu, ref)
+        return menu
+
+    def _add_commands_of_row(self, menu: QMenu, key: tuple[VmId, int]) -> None:
+        vm, _ = key
+        self._add_commands(menu, vm_ref(vm))
+
+    def _add_commands(self, menu: QMenu, ref: Ref) -> None:
         if ref.kind is Kind.VM:
             change = menu.addAction(tr("Keep this virtual machine on its node"))
             change.triggered.connect(lambda: self.form.keep_vm(ref.vm))
@@ -187,15 +195,10 @@ class BalanceDialog(MovesDialog[BalanceJob]):
         if self.job.phase is not JobPhase.DRAFTING or self.job.draft.tip is not None:
             enable_unless(change, tr("Only a plan that hasn't been started can be changed."))
         menu.addAction(tr("Show in main window")).triggered.connect(lambda: self._reveal(ref))
-        return menu
 
     def _reveal(self, ref: Ref) -> None:
         if exists(self.job.cluster, ref):
             self.context.window.show_tab(ref, "graphs")
-
-    def _open_menu_of_list(self, place: QPoint) -> None:
-        if self.list.current_move is not None:
-            self.menu_of(vm_ref(self.list.current_move.vm)).popup(self.list.viewport().mapToGlobal(place))
 
     def _open_menu_of_picture(self, place: QPoint) -> None:
         for ref in self.view.picture.cards.selected[:1]:
@@ -214,13 +217,14 @@ class BalanceDialog(MovesDialog[BalanceJob]):
         job = self.job
         moves = moves_of(job)
         self.form.show_job()
-        self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
-        self.view.draw_picture(moves)
-        if job.phase is JobPhase.DRAFTING and job.draft.tip is not None:
-            self.view.show_alone(self.load_chart)
-            draw_tip(self.load_chart, job.bridge, job.draft.tip, self._loads.figures)
-        elif moves:
-            self.view.draw_graph(moves, job.bridge.time_ns)
-        else:
-            self.view.show_alone(self.load_chart)
+        self.view.show_moves(moves, job.bridge.time_ns)
+        self.view.draw_picture()
+        tip = job.draft.tip if job.phase is JobPhase.DRAFTING else None
+        if moves and tip is None:
+            self.view.draw_memory_left(self.memory_chart, job.bridge.time_ns, tr("Memory still to move"))
+        elif not self.view.offer_chart(self.load_chart, tr("Load")):
+            return
+        elif tip is None:
             draw_spread(self.load_chart, job.bridge)
+        else:
+            draw_tip(self.load_chart, job.bridge, tip, self._loads.figures)

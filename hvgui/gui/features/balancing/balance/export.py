@@ -15,7 +15,7 @@ from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.graphs.exporting.export import save_painting
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.moves.rows import row_of
+from hvgui.gui.moves.rows import describe_state
 
 
 def save_moves(job: BalanceJob, path: Path) -> None:
@@ -33,7 +33,7 @@ def save_moves(job: BalanceJob, path: Path) -> None:
                 "memory_bytes": str(planned.memory_bytes),
                 "seconds": f"{planned.seconds:.3f}",
                 "blackout_seconds": f"{planned.blackout_seconds:.3f}",
-                "status": row_of(move, job.bridge, is_sent=True).status if job.parts else "Planned",
+                "status": describe_state(move) if job.parts else "Planned",
                 "took_seconds": "" if result is None else f"{result.duration_seconds:.3f}",
                 "blackout_was_seconds": "" if result is None else f"{result.blackout_seconds:.3f}",
             }

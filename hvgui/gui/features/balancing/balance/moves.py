@@ -1,4 +1,4 @@
-"""The moves of a plan for the list, the picture and the graph."""
+"""The moves of a plan for the table, the picture and the graph."""
 
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.brief import Remark
@@ -38,7 +38,9 @@ def _as_planned(job: BalanceJob, move: PlannedMove, start_ns: int) -> VmMove:
     if move.on_the_way:
         template = "Round {round}, from {node}. This only makes room, and it moves on in a later round."
     note = tr(template, round=move.round, node=node_name(job.cluster, move.source))
-    return VmMove(move.vm, vm_name(job.cluster, move.vm), move.memory_bytes, move.target, expected, note=note)
+    return VmMove(
+        move.vm, vm_name(job.cluster, move.vm), move.memory_bytes, move.target, expected, note=note, round=move.round
+    )
 
 
 def _add_part(job: BalanceJob, move: VmMove, part: JobPart) -> None:

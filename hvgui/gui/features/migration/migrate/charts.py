@@ -45,6 +45,7 @@ class MigrationCharts(QWidget):
         self._has_video = False
         self._is_only_network = False
         self._is_assumed = False
+        self._title_room: QSize | None = None
         self.passes = PassChart(self)
         self.route = RoutePicture(tr("Migration path"), self)
         self.memory = chart_type(tr("Memory left"), Quantity.BYTES, self, min_plot_height=0, has_readings=has_readings)
@@ -101,12 +102,19 @@ class MigrationCharts(QWidget):
             self.buttons[self.memory].setChecked(True)
         self._arrange()
 
+    def show_one_graph(self, title_room: QSize | None) -> None:
+        """Show only the main graph, with room for somebody else's buttons as its title. With None, show all again."""
+        if title_room != self._title_room:
+            self._title_room = title_room
+            self.updateGeometry()
+            self._arrange()
+
     def height_for_two(self) -> int:
         """Return the height in which neither the passes nor the graph below them is squeezed."""
         return self.passes.height_for(_MIN_PASSES_HEIGHT) + _SPACING + _GRAPH_HEIGHT
 
     def minimumSizeHint(self) -> QSize:
-        return self.passes.minimumSize()
+        return self.passes.minimumSize() if self._title_room is None else QSize(0, _MIN_GRAPH_HEIGHT)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
@@ -117,7 +125,7 @@ class MigrationCharts(QWidget):
         places = self._places()
         switch_place = places.get(self._switch, QRect())
         for chart in self.buttons:
-            chart.replace_title(switch_place.size())
+            chart.replace_title(self._title_room or switch_place.size())
         for widget in (self.passes, self.route, *self.buttons, self._switch):
             if widget in places:
                 widget.setGeometry(places[widget])
@@ -131,6 +139,8 @@ class MigrationCharts(QWidget):
         """Give the passes their height first, and the rest to the chosen graph, or to all if there is room."""
         if self._is_only_network:
             return {self.network: self.rect()}
+        if self._title_room is not None:
+            return {self.memory: self.rect()}
         has_room_for_all = self.height() >= _HEIGHT_FOR_ALL
         upper, upper_height = self._upper_picture(has_room_for_all=has_room_for_all)
         rest = self.rect().adjusted(0, upper_height + _SPACING, 0, 0)

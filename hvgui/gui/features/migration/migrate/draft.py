@@ -16,7 +16,7 @@ from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.jobs.draft import MAX_OTHER_NODES, Alternative, CheckedRequest, Draft, Ladder, ProblemsByItem
-from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.model.labels.jobs import select_a_vm, solve_first
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
@@ -51,6 +51,11 @@ class MigrateDraft(Draft):
     def already_there_count(self) -> int:
         """The number of VMs that are on the target already."""
         return sum(plan.is_there for plan in self.plans.values())
+
+    @cached_property
+    def unticked(self) -> frozenset[VmId]:
+        """The VMs that stay because the user has left them out."""
+        return frozenset() if self.choices is None else self.choices.unticked.difference(self.leaders)
 
     @cached_property
     def leaders(self) -> dict[VmId, VmId]:
@@ -89,9 +94,14 @@ class MigrateDraft(Draft):
             return None
         return self.plans[vm].request
 
+    @property
+    def can_be_checked_again(self) -> bool:
+        """Whether the draft has several VMs, and so few that a remedy can be tried on all of them at once."""
+        return self.choices is not None and 1 < len(self.choices.vms) <= _MAX_CHECKED_AGAIN
+
     def check_again(self, cluster: Cluster, fix: Fix | None) -> ProblemsByItem | None:
         choices = self.choices
-        if choices is None or not 1 < len(choices.vms) <= _MAX_CHECKED_AGAIN:
+        if choices is None or not self.can_be_checked_again:
             return None
         if fix is not None and isinstance(fix.instead, Migration):
             choices = choices.like(fix.instead)
@@ -104,7 +114,7 @@ class MigrateDraft(Draft):
         targets = {request.to for request in self.requests}
         moving_count = len(self.requests) + len(self.leaders)
         has_all_vms = moving_count == len(self.plans) and all(vm in cluster.vms for vm in self.plans)
-        if len(targets) != 1 or not has_all_vms:
+        if len(targets) != 1 or not has_all_vms or (self.choices is not None and self.choices.pinned):
             return
         count = 0
         for node in HostRatings(cluster).ranked(cluster.vms[self.requests[0].vm]):
@@ -134,7 +144,7 @@ class MigrationPlanner(QObject):
         """Discard the draft, because the choices have changed. Nothing can be sent until there is a new one."""
         self._planning.stop()
         self.forget_refusals()
-        self._publish(MigrateDraft(kind=choices.kind, is_checking=True))
+        self._publish(MigrateDraft(kind=choices.kind, choices=choices, is_checking=True))
         self.refresh(choices)
 
     def refresh(self, choices: MigrationChoices) -> None:
@@ -179,13 +189,14 @@ class MigrationPlanner(QObject):
             if not plan.is_blocked:
                 requests.append(plan.request)
         requests.sort(key=lambda request: plans[request.vm].waits)
+        obstacle = solve_first() if plans else select_a_vm()
         draft = MigrateDraft(
             kind=choices.kind,
             plans=plans,
             choices=choices,
             checks=tuple(checks),
             requests=tuple(requests),
-            obstacle="" if requests else solve_first(),
+            obstacle="" if requests else obstacle,
         )
         self._publish(draft)
 

@@ -42,14 +42,18 @@ class OneVmMode(QObject):
 
     # The graphs
 
-    def draw(self) -> None:
-        """Draw what a real cluster has measured, or else the simulated migration."""
-        if self._job.has_measurements:
-            self._draw_measured()
-        elif (scene := self._job.scene()) is not None:
+    def draw(self) -> bool:
+        """Draw what a real cluster has measured, or else the simulated migration. Return whether there is one."""
+        job = self._job
+        if not job.has_measurements and (scene := job.scene()) is not None:
             self._draw_simulated(scene)
+        elif job.has_measurements and (measured := job.measured()) is not None:
+            self._page.show_measured(measured)
+            self._graphs.show_measured(measured)
         else:
-            self.hide()
+            self._page.show_no_migration()
+            return False
+        return True
 
     def _draw_simulated(self, scene: MigrationScene) -> None:
         job = self._job
@@ -58,21 +62,6 @@ class OneVmMode(QObject):
             self._page.show_draft(scene)
         else:
             self._page.show_progress(scene, self._graphs.steps)
-        self._graphs.setVisible(self._dialog.refusal.isHidden() and not self._dialog.pictures.hides_live_graph)
-
-    def _draw_measured(self) -> None:
-        measured = self._job.measured()
-        if measured is None:
-            self.hide()
-            return
-        self._page.show_measured(measured)
-        self._graphs.show_measured(measured)
-        self._graphs.setVisible(not self._dialog.pictures.hides_live_graph)
-
-    def hide(self) -> None:
-        """Show no migration, neither in the graphs nor on the left side."""
-        self._page.show_no_migration()
-        self._graphs.hide()
 
     def _why_no_passes(self) -> str:
         job = self._job

@@ -8,15 +8,14 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vms.vm_lookup import namesakes_in, vm_label
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.form import MigrateForm
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
-from hvgui.gui.features.migration.migrate.several_vms import moves_of, vm_worth_showing
 from hvgui.gui.features.migration.migrate.speed import network_names
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.jobs.phase import JobPhase
@@ -24,14 +23,11 @@ from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.drift import is_drift_due
 from hvgui.gui.model.labels.vms import is_last_known, node_name, vm_status
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
-from hvgui.gui.moves.move import VmMove
-from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.step_list import ListedStep, StepList
-from hvgui.requests.core.request import vm_name
 
 _RECHECK_MS = 100
 _RECHECK_MS_PER_VM = 5
@@ -41,6 +37,7 @@ _RATING_SECONDS = 15
 _OLD_MEMORY_SECONDS = 6
 """The same while the chosen node's row shows memory that it no longer has free."""
 _MAIN_STRETCH = 100
+_MAX_NAMED_NODES = 3
 
 
 class MigratePage(Page):
@@ -70,17 +67,6 @@ class MigratePage(Page):
 
     def _lay_out(self) -> None:
         job = self._job
-        self.list: MoveList | None = None
-        self._names: dict[VmId, str] = {}
-        self._proposed_vm: VmId | None = job.shown_vm
-        """The VM whose graphs are kept ready. None once the user has selected one."""
-        if job.is_for_several:
-            labels = namesakes_in(job.cluster)
-            names = {vm.id: vm.name for vm in job.cluster.vms.values()} | dict(labels)
-            self._names = {vm: names.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
-            self.list = MoveList(job.bridge, job.steady, self)
-            self.list.vm_chosen.connect(self.keep_vm)
-            self.column.addWidget(self.list, _MAIN_STRETCH)
         self.subject = WrappedLabel(parent=self, role="strong", name="about")
         self.speed = WrappedLabel(parent=self, tone=Ink.MUTED, name="current speed")
         self.clients = ClientView(job.bridge, self)
@@ -165,40 +151,13 @@ class MigratePage(Page):
 
     # What is shown
 
-    def show_moves(self) -> list[VmMove]:
-        """List several VMs. Only the user selects one. Until then, forecasts and slow motion follow one that moves."""
-        job = self._job
-        if self.list is None:
-            return []
-        if job.phase is JobPhase.DRAFTING:
-            self.form.show_count_of_target(None if job.draft.is_checking else job.moving_count)
-        moves = moves_of(job, self._names)
-        self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
-        if job.shown_vm == self._proposed_vm:
-            self._proposed_vm = vm_worth_showing(job)
-            job.focus_on(self._proposed_vm)
-        else:
-            self.list.choose(job.shown_vm)
-        return moves
-
-    def keep_vm(self, vm: VmId) -> None:
-        """Stay with a VM, also after it has arrived."""
-        self._proposed_vm = None
-        self._job.focus_on(vm)
-
-    def release_vm(self) -> None:
-        """Select none of the VMs."""
-        self._proposed_vm = self._job.shown_vm
-        if self.list is not None:
-            self.list.selectionModel().clear()
-
     def show_draft(self, scene: MigrationScene) -> None:
         """Show the VM above the form, and its video below. The graphs have the steps."""
         self.speed.hide()
         self.steps.hide()
         if self._job.is_for_several:
             self.clients.show_scene(None)
-            self.subject.hide()
+            _show_text(self.subject, _whereabouts_of_several(self._job))
             return
         _show_text(self.subject, _whereabouts(self._job.cluster, scene))
         self._show_clients(scene, is_wanted=scene.vm.clients.video is not None)
@@ -249,6 +208,13 @@ def title_of(job: MigrateJob) -> str:
     if job.shown_vm not in job.cluster.vms:
         return tr("Migration of a deleted virtual machine")
     return tr("Migrate {vm}", vm=vm_label(job.cluster, job.cluster.vms[job.shown_vm]))
+
+
+def _whereabouts_of_several(job: MigrateJob) -> str:
+    cluster = job.cluster
+    owners = sorted({cluster.vms[vm].owner for vm in job.vms if vm in cluster.vms})
+    nodes = list_names([node_name(cluster, node) for node in owners], _MAX_NAMED_NODES)
+    return tr("{count} VMs on {nodes}", count=f"{len(job.vms):,}", nodes=nodes)
 
 
 def _whereabouts(cluster: Cluster, scene: MigrationScene) -> str:

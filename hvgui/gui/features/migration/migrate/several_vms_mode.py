@@ -1,108 +1,139 @@
-"""The mode of the Migrate dialog that shows all moves of several VMs, and leads to the graphs of one and back."""
+"""The mode of the Migrate dialog that shows the table of several VMs, and leads to all graphs of one and back."""
+
+from functools import partial
 
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.page import MigratePage
+from hvgui.gui.features.migration.migrate.row_cures import RowCures
+from hvgui.gui.features.migration.migrate.rows import list_targets, migration_row, moves_of, vm_worth_showing
+from hvgui.gui.jobs.answers.unknowns import Offer
 from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.dialogs.button_row import show_button_state
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.jobs.vm_table.rows import VmRow
 from hvgui.gui.moves.move import VmMove
-from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.moves.view import MovesView
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, link_button, spring
+from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import vm_name
+from hvgui.requests.placing.migration_bookings import Migration
+
+_GRAPH_HEIGHT = 140
+"""Remarks give way before the graph below the table gets less."""
 
 
 class SeveralVmsMode(QObject):
-    """Several VMs look like a drain. The graphs of one VM are a click away."""
+    """The selected VM has one graph below the table. Its passes, or the picture of its refusal, are a click away."""
 
     def __init__(
-        self, dialog: JobDialog[MigrateJob], page: MigratePage, move_list: MoveList, cluster_view: ClusterView
+        self, dialog: JobDialog[MigrateJob], page: MigratePage, overview: MovesView, graphs: MigrationGraphs
     ) -> None:
         super().__init__(dialog)
+        job = dialog.job
         self._dialog = dialog
-        self._job = dialog.job
+        self._job = job
         self._page = page
-        self._is_vm_opened = False
-        self.overview = MovesView(self._job, cluster_view)
+        self._graphs = graphs
+        labels = namesakes_in(job.cluster)
+        self._names = {vm: labels.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
+        self._proposed_vm: VmId | None = job.shown_vm
+        """The VM in view, as long as the user hasn't selected one."""
+        self.is_vm_opened = False
+        self.overview = overview
+        self.table = overview.table
+        self.cures = RowCures(job)
         self.show_all = link_button(tr("Back to all VMs"), "show all", self._show_all_vms)
         self._vm_title = Label(role="strong", name="opened vm")
         self.cancel_one = link_button("", "cancel one", self._cancel_opened_vm)
         self._vm_row = QWidget(dialog.answer)
         self._vm_row.setLayout(hbox(self._vm_title, self.show_all, spring(), self.cancel_one, margins=0, spacing=16))
         self._vm_row.hide()
-
         column = dialog.answer.column
-        place = column.indexOf(dialog.refusal)
-        column.insertWidget(place, self._vm_row)
-        column.insertWidget(place + 1, self.overview, 1)
+        column.insertWidget(column.indexOf(dialog.refusal), self._vm_row)
+        dialog.answer.keep_room_for_picture(self._min_height)
 
-        self.overview.share_selection(move_list)
-        self.overview.switched.connect(dialog.redraw)
-        self.overview.picture.vm_opened.connect(self._open_vm)
-        self.overview.lanes.opened.connect(self._open_move)
-        self.overview.lanes.why_not_cancel = self._job.why_not_cancel_vm
-        self.overview.lanes.cancel_wanted.connect(self._job.cancel_vm)
-        move_list.opened.connect(self._open_move)
-        cluster_view.refreshed.connect(dialog.redraw_soon)
+        self.table.list_targets = partial(list_targets, job)
+        self.table.cancel_wanted.connect(job.cancel_vm)
+        overview.switched.connect(dialog.redraw)
+        overview.selected.connect(self._keep_vm)
+        overview.opened.connect(self._open_vm)
+        dialog.context.required_view.refreshed.connect(dialog.redraw_soon)
 
-    @property
-    def shows_one_vm(self) -> bool:
-        """Whether the overview makes way for the graphs of one VM, or for why that one can't migrate."""
+    def _min_height(self) -> int:
+        return self._graphs.height_for_two() if self.is_vm_opened else self.table.minimumHeight() + _GRAPH_HEIGHT
+
+    def follow_moving_vm(self) -> None:
+        """Until the user selects a VM, the graph and the slow motion follow one that moves."""
+        if self._job.shown_vm == self._proposed_vm:
+            self._proposed_vm = vm_worth_showing(self._job)
+            self._job.focus_on(self._proposed_vm)
+
+    def draw(self, *, has_graphs: bool) -> None:
+        """Draw the table with what is below it, or else the opened VM's name above its graphs."""
         job = self._job
-        if self._is_vm_opened or not self._dialog.refusal.isHidden():
-            return True
-        if job.phase is not JobPhase.DRAFTING:
-            return False
-        return job.draft.is_blocked(job.shown_vm) and not job.draft.plans[job.shown_vm].is_there
+        view = self.overview
+        if job.phase is JobPhase.DRAFTING:
+            self._page.form.show_count_of_target(None if job.draft.is_checking else job.moving_count)
+        view.show_moves(moves_of(job, self._names), job.forecast_ns, self._row_of)
+        self.table.select(job.shown_vm)
+        is_graph_wanted = view.name_graph(self._names[job.shown_vm]) or self.is_vm_opened
+        for part in (self.table, view.switch):
+            part.setVisible(not self.is_vm_opened)
+        self._graphs.show_one_graph(None if self.is_vm_opened else view.switch.sizeHint())
+        if is_graph_wanted and has_graphs:
+            view.show_below(self._graphs)
+        else:
+            view.show_below(view.picture)
+            view.draw_picture()
+        self._show_vm_row()
 
-    def draw(self, moves: list[VmMove]) -> None:
-        """Draw the overview of all moves."""
-        job = self._job
-        if job.phase is JobPhase.DRAFTING and (scene := job.scene()) is not None:
-            self._page.show_draft(scene)
-        self._vm_row.hide()
-        self.overview.setVisible(not self._dialog.pictures.hides_live_graph)
-        self.overview.draw_picture(moves)
-        self.overview.draw_graph(moves, job.forecast_ns)
+    def _row_of(self, move: VmMove, now_ns: int) -> VmRow:
+        row = migration_row(self._job, move, now_ns, self._names)
+        fix = self.cures.for_row(move.vm)
+        return row if fix is None else row._replace(cure=Offer(fix.label, partial(self._apply_cure, fix)))
 
-    def show_vm_row(self) -> None:
-        """Replace the overview with the name of the VM in view, and the way back."""
+    def _apply_cure(self, fix: Fix) -> None:
+        if isinstance(fix.instead, Migration):
+            self._page.form.steering.pin(fix.instead.vm, fix.instead.to)
+        else:
+            self._dialog.apply_fix(fix)
+
+    def _show_vm_row(self) -> None:
         job = self._job
-        name = vm_name(job.cluster, job.shown_vm)
+        name = self._names[job.shown_vm]
         self._vm_title.setText(name)
         part = job.part_of(job.shown_vm)
         cancel = None
-        if part is not None and part.phase.is_active:
+        if self.is_vm_opened and part is not None and part.phase.is_active:
             cancel = ButtonState(tr("&Cancel {vm}", vm=escape_mnemonic(name)), job.why_not_cancel_vm(job.shown_vm))
         show_button_state(self.cancel_one, cancel)
-        self.show_all.setVisible(self._is_vm_opened or bool(job.draft.requests))
-        self._vm_row.setVisible(not self._dialog.pictures.hides_live_graph)
-        self.overview.hide()
+        self._vm_row.setVisible(self.is_vm_opened and not self._dialog.pictures.hides_live_graph)
 
-    def _open_move(self, move: VmMove) -> None:
-        self._open_vm(move.vm)
+    def _keep_vm(self, move: VmMove) -> None:
+        """Stay with a VM, also after it has arrived."""
+        self._proposed_vm = None
+        self._job.focus_on(move.vm)
 
-    def _open_vm(self, vm: VmId) -> None:
-        if vm in self._job.vms:
-            self._is_vm_opened = True
-            self._page.keep_vm(vm)
-            self._dialog.pictures.show_live_graph()
+    def _open_vm(self, move: VmMove) -> None:
+        if move.vm in self._job.vms:
+            self.is_vm_opened = True
+            self._keep_vm(move)
             self._dialog.redraw()
             self.show_all.setFocus()
 
     def _show_all_vms(self) -> None:
-        self._is_vm_opened = False
-        self._page.release_vm()
+        self.is_vm_opened = False
         self._dialog.redraw()
-        self.overview.lanes.setFocus()
+        self.table.setFocus()
 
     def _cancel_opened_vm(self) -> None:
         self._job.cancel_vm(self._job.shown_vm)

@@ -56,7 +56,7 @@ class DrainDialog(MovesDialog[DrainJob]):
     has_essential_picture = True
 
     def __init__(self, context: CommandContext, job: DrainJob, form: DrainForm, view: MovesView) -> None:
-        super().__init__(context, job, form, form.list, view)
+        super().__init__(context, job, form, view)
         self.form = form
         self.answer.move_remarks_to(form.remarks_column)
         self.banner.keep_room_for_afterward()
@@ -87,9 +87,8 @@ class DrainDialog(MovesDialog[DrainJob]):
         moves = job.moves()
         self.setWindowTitle(title_of(job))
         self.form.show_job()
-        self.list.show_moves(moves, is_sent=job.phase is not JobPhase.DRAFTING)
-        self.list.setVisible(not moves or not self.view.lanes_button.isChecked())  # It would repeat the lanes.
-        self.view.draw_picture(moves, self._marks())
+        self.view.show_moves(moves, job.forecast_ns, known_until_ns=job.silent_since_ns)
+        self.view.draw_picture(self._marks())
         if job.measured_drain is not None:
             self._draw_measured(job.measured_drain, moves)
             return
@@ -98,7 +97,7 @@ class DrainDialog(MovesDialog[DrainJob]):
             title = tr("Memory still on {count} nodes", count=len(job.nodes))
         if job.goal is Goal.FAIL_BACK:
             title = tr("Memory still to move back")
-        self.view.draw_graph(moves, job.forecast_ns, title)
+        self.view.draw_memory_left(self.memory_chart, job.forecast_ns, title)
 
     def _marks(self) -> dict[NodeId, NodeMark]:
         """Return the labels for the nodes' cards in a draft. Later, the cards show the nodes' real states."""
@@ -111,7 +110,7 @@ class DrainDialog(MovesDialog[DrainJob]):
         """Graph the VMs that a real drain still has to move, beside the forecast from before its start."""
         job = self.job
         known_until_ns = job.silent_since_ns or job.bridge.time_ns
-        if not self.view.offer_beside_lanes(self.count_chart, tr("VMs still to move"), moves, known_until_ns):
+        if not self.view.offer_chart(self.count_chart, tr("VMs still to move")):
             return
         start_seconds = in_seconds(drain.operation.asked_ns)
         expected_ms = () if drain.forecast is None else drain.forecast.move_ends_ms

@@ -1,4 +1,4 @@
-"""The left side: which nodes are drained and what becomes of them. It lists their VMs while no lanes do."""
+"""The left side: which nodes are drained and what becomes of them."""
 
 from collections.abc import Callable
 
@@ -15,7 +15,6 @@ from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
@@ -74,14 +73,12 @@ class DrainForm(FormPage):
         self.column.insertWidget(0, self.heading)
         self.add_rows((self.nodes, self.goal))
         self.how = WrappedLabel(parent=self, tone=Ink.MUTED, name="how")
-        self.list = MoveList(job.bridge, job.steady, self)
         self.hint = WrappedLabel(tr("Double-click a VM for its migration."), self, tone=Ink.MUTED)
         self.column.addWidget(self.how)
         self.remarks_column = vbox(margins=(0, 8, 0, 0), spacing=8)
         add_layout(self.column, self.remarks_column)
-        self.column.addWidget(self.list, 100)
         self.column.addWidget(self.hint)
-        self.column.addStretch(1)  # Takes the room while the list is hidden.
+        self.column.addStretch(1)
         cluster_view.refreshed.connect(self._on_refresh)
 
     def _is_drafting(self) -> bool:
