@@ -94,17 +94,15 @@ FORMS = {
     "replace drive": Form("DrivesJob", "drive.replace", Ref(Kind.DRIVE), pool_lab_for_forms),
 }
 
-_ONLY_SHOWS_MOVES = {"migrations": "It shows the planned moves."}
 NOT_IN_REQUEST = {
     "add disk": {"disks to add": "It selects the disk that the fields show."},
     "import": {"import path": "It's read on a thread: see `_choose_export`."},
     "memory": {
         **dict.fromkeys(("demand", "demand slider", "demand pattern"), "It plays a demand at once."),
     },
-    "drain": _ONLY_SHOWS_MOVES,
     "failure": {"sides": "It only lets a click in the picture move a node to a further side."},
-    "fail back": {"afterward": "Only a drain shows it.", **_ONLY_SHOWS_MOVES},
-    "balance": {"staying VMs": "It's filled from the menu of a move.", **_ONLY_SHOWS_MOVES},
+    "fail back": {"afterward": "Only a drain shows it."},
+    "balance": {"staying VMs": "It's filled from the menu of a move."},
 }
 """By form: the inputs that the law leaves alone, with the reason."""
 

@@ -13,7 +13,6 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_forecast import ForecastStage
 from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
-from hvgui.lab.running.session import Session
 
 
 class BareWindow:
@@ -42,7 +41,7 @@ def open_migrate_dialog(
     parent: QWidget, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
 ) -> MigrateDialog:
     context = bare_context(parent, bridge)
-    if len(vms) > 1 and isinstance(bridge.session, Session):  # A scripted one has no picture of the cluster.
+    if len(vms) > 1:
         context.cluster_view = ClusterView(bridge, parent)
     dialog = built(migrate_dialog(vms, kind, target, context))
     dialog.show()

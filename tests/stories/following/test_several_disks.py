@@ -31,7 +31,7 @@ def test_second_disk_is_only_sent_when_the_first_is_there(qtbot, follow):
     followed.read(5)
     assert len(followed.bridge.steps) == 1
     dialog.redraw()
-    assert all(row.place.startswith("SCSI") for row in dialog.graph.rows.rows)
+    assert all(row.cells[1].text.startswith("SCSI") and row.stretches for row in dialog.table.rows())
     for _ in range(60):
         followed.read(10)
         if dialog.job.phase.is_over:

@@ -27,7 +27,7 @@ def test_cure_changes_the_type_for_all_and_each_vm_gets_a_row_and_a_disk(qtbot, 
     dialog.apply_fix(dialog.remedy_for(dialog.brief()))
     dialog.page["disk size"].value = 10 * GIB
 
-    qtbot.waitUntil(lambda: [row.name for row in dialog.graph.rows.rows] == [vm.name for vm in vms])
+    qtbot.waitUntil(lambda: [row.name for row in dialog.table.rows() if row.takes] == [vm.name for vm in vms])
     assert dialog.page["disk kind"].value is DiskKind.DYNAMIC
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)

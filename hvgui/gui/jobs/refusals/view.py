@@ -1,7 +1,7 @@
 """Shows the picture of a refusal in the place of a job's usual one. A refusal that has none dims the usual one."""
 
 from PySide6.QtCore import Signal
-from PySide6.QtWidgets import QWidget
+from PySide6.QtWidgets import QBoxLayout, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.jobs.draft import Draft
@@ -18,6 +18,9 @@ from hvgui.gui.widgets.controls import hbox, link_button, spring, vbox
 from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
 
+_BARS_IN_A_PART = 2
+"""More would scroll on a low screen."""
+
 
 class RefusalView(QWidget):
     """Hidden unless a refusal has a picture. Its parts are built for the first refusal, so that dialogs open sooner."""
@@ -29,11 +32,20 @@ class RefusalView(QWidget):
         self.setObjectName("refusal")
         self._usual_picture = usual_picture
         self.veil = Veil(usual_picture)
+        self._max_bars: int | None = None
         self._is_built = False
         self._other_cure: Fix | None = None
         self.refused: RefusedRequest | None = None
         self.cures: list[Fix] = []
         self.hide()
+
+    def replace_only(self, part: QWidget, column: QBoxLayout) -> None:
+        """Take the place of only this part of the usual picture."""
+        self._usual_picture = part
+        self._max_bars = _BARS_IN_A_PART
+        self.veil.deleteLater()
+        self.veil = Veil(part)
+        column.insertWidget(column.indexOf(part), self, 1)
 
     def _build(self) -> None:
         self._is_built = True
@@ -52,7 +64,7 @@ class RefusalView(QWidget):
             self._build()
         self.refused = refused
         self.cures = list(cures_of(cluster, refused, draft)) if refused else []
-        self.bars.show_candidates(candidates_of(cluster, refused, draft) if refused else [])
+        self.bars.show_candidates(candidates_of(cluster, refused, draft)[: self._max_bars] if refused else [])
         comparison = FeatureComparison()
         if refused and (migration := refused.between_processors):
             comparison = compare_features(cluster, cluster.vms[migration.vm], cluster.nodes[migration.to])

@@ -1,15 +1,19 @@
 """What a job tells the table about its columns and about each VM."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from PySide6.QtCore import QRectF
 from PySide6.QtGui import QPainter
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.jobs.answers.unknowns import Offer
 from hvgui.gui.jobs.lanes.stretches import Stretch
+from hvgui.requests.core.request import vm_name
 
 type Painting = Callable[[QPainter, QRectF], None]
 
@@ -65,3 +69,9 @@ class VmRow(NamedTuple):
     """What else is to know."""
     sign: Drawing | None = None
     """In place of the icon of its rating."""
+
+
+def row_names(cluster: Cluster, vms: Iterable[VmId]) -> dict[VmId, str]:
+    """Return the name of each VM's row. VMs of one name are told apart as in the tree."""
+    labels = namesakes_in(cluster)
+    return {vm: labels.get(vm) or vm_name(cluster, vm) for vm in vms}

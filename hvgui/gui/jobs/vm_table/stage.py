@@ -8,6 +8,7 @@ from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.graphs.course import JobWords, VmCourse, list_courses
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.graphs.progress_view import PROGRESS_VIEW, phase_bands
@@ -22,6 +23,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
 _PLOT_HEIGHT = 70
+_REFUSAL_HEIGHT = 220
 
 
 class TableStage[K: Hashable](QWidget):
@@ -36,12 +38,22 @@ class TableStage[K: Hashable](QWidget):
         self.table = table
         self.graph = JobGraph(job, self, plot_height=_PLOT_HEIGHT)
         self.column = vbox((table, 1), (self.graph, 1), margins=0, spacing=4)
-        self.column.addStretch(0)
         self.setLayout(self.column)
         self._is_chosen = False
         """Whether the user has selected a row. Until then, the graph shows one that takes part."""
         table.selected.connect(self._on_selected)
         self.graph.view_selected.connect(self.changed)
+
+    def join(self, dialog: JobDialog[Any]) -> None:
+        """Become the picture of a dialog. A refusal then only replaces the graph, so the rows can still be steered."""
+        self.changed.connect(dialog.draw)
+        dialog.refusal.replace_only(self.graph, self.column)
+        dialog.answer.keep_room_for_picture(self._min_height)
+
+    def _min_height(self) -> int:
+        if self.graph.isHidden():
+            return self.table.minimumHeight() + _REFUSAL_HEIGHT
+        return self.minimumSizeHint().height()
 
     def _on_selected(self) -> None:
         self._is_chosen = True
@@ -80,7 +92,6 @@ class TableStage[K: Hashable](QWidget):
             course = None if row.reason else courses.get(course_key(number))
             views = [part for view in views for part in self._split(view, row.name, course, size_of(shown))]
         self.graph.show_views(views)
-        self.graph.setVisible(bool(views))
 
     def _split(self, view: GraphView, name: str, course: VmCourse | None, size_bytes: float) -> list[GraphView]:
         """Return the view Progress as that of one VM, and its lower lane as a view of its own."""

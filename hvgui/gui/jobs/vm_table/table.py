@@ -5,7 +5,7 @@ from functools import partial
 from typing import Any
 
 from PySide6.QtCore import QEvent, QObject, QPoint, QRect, QSize, Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QKeySequence, QPainter, QPaintEvent
+from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QKeySequence, QPainter, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QApplication, QMenu, QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import in_seconds
@@ -154,9 +154,15 @@ class VmTable[K: Hashable](Graph, QWidget):
 
     def _fit_height(self) -> None:
         count = len(self.model.keys)
-        self.setContentsMargins(0, 0, 0, self._ruler_height)
         self.setMinimumHeight(self._height_for(min(count, self.min_rows)))
         self.setMaximumHeight(self._height_for(count))
+        part_of_a_row = max(0, self.height() - self._height_for(0)) % row_height(self.view.inks)
+        self.setContentsMargins(0, 0, 0, self._ruler_height + part_of_a_row)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show only whole rows."""
+        super().resizeEvent(event)
+        self._fit_height()
 
     def sizeHint(self) -> QSize:
         return self.minimumSize()

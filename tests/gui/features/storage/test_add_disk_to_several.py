@@ -9,7 +9,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of as own_words
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisks, draft_for_several
@@ -61,7 +61,9 @@ def test_vm_for_which_the_others_leave_no_space_is_left_out_by_name(lab):
     job = _drafted(lab, EqualDisks(VMS, _share_of_room(lab, 0.55), DiskKind.FIXED))
     answer = draft_answer(job, own_words(job, None))
     assert (answer.rating, job.verb) == (Rating.WARNING, "&Add 2 of 3")
-    assert answer.sentence.startswith("VM02 is left out. Volume1 has ")
+    assert answer.sentence.startswith("VM02 is left out. It needs ")
+    free = format_bytes(known_room(lab.cluster, StoragePlace(VOLUME1)))
+    assert f"Volume1 has {free} free, but VM00 takes " in answer.text
     lab.finish(lab.send(job, job.draft))
     assert set(_volumes_of_new_disks(lab)) == {0, 1}
     assert "VM02 was left out." in answer_of(job).text

@@ -5,7 +5,6 @@ from functools import partial
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
 from hvgui.gui.features.migration.migrate.job import MigrateJob
@@ -17,14 +16,13 @@ from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.dialogs.button_row import show_button_state
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.vm_table.rows import VmRow
+from hvgui.gui.jobs.vm_table.rows import VmRow, row_names
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.view import MovesView
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, link_button, spring
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.request import vm_name
 from hvgui.requests.placing.migration_bookings import Migration
 
 _GRAPH_HEIGHT = 140
@@ -43,8 +41,7 @@ class SeveralVmsMode(QObject):
         self._job = job
         self._page = page
         self._graphs = graphs
-        labels = namesakes_in(job.cluster)
-        self._names = {vm: labels.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
+        self._names = row_names(job.cluster, job.vms)
         self._proposed_vm: VmId | None = job.shown_vm
         """The VM in view, as long as the user hasn't selected one."""
         self.is_vm_opened = False

@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
 from hvgui.gui.graphs.axes import Quantity
@@ -30,18 +31,19 @@ _LIVE_SECONDS_AFTER = 90.0
 """For so long after the job, the axis follows the clock. Then it stays on the job."""
 
 
-def guest_views(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> list[GraphView]:
+def guest_views(
+    job: Job[Any], vm: VirtualMachine, traffic: DiskTraffic, groups: Sequence[DiskGroup]
+) -> list[GraphView]:
     """Return what the guest reads and writes, unless that is nothing or made up. It shows that the VM runs on."""
-    vm = job.cluster.vms[job.vms[0]]
     if job.backend.is_simulated and source_of(job.cluster, Input.DISK_LOAD, vm).is_stand_in:
         return []
-    if not _has_traffic(job, traffic, groups):
+    if not _has_traffic(job, vm, traffic, groups):
         return []
     guest = GraphView(
         "load",
         tr("Traffic"),
         Quantity.RATE,
-        partial(_curves, job, traffic, groups),
+        partial(_curves, job, vm, traffic, groups),
         disk_metrics(vm, groups),
         span=partial(_span, job),
         heading=tr("What {vm} reads and writes", vm=vm.name),
@@ -49,9 +51,8 @@ def guest_views(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]
     return [guest]
 
 
-def _has_traffic(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> bool:
+def _has_traffic(job: Job[Any], vm: VirtualMachine, traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> bool:
     """Until a sample or the forecast tells, a guest that runs is taken to use its disks."""
-    vm = job.cluster.vms[job.vms[0]]
     traffic.collect(history_of(job.bridge), vm.id)
     lines = [traffic.line_of(group) for group in groups]
     lines += [job.forecast.line(metric) for metric in disk_metrics(vm, groups)]
@@ -67,8 +68,7 @@ def _span(job: Job[Any]) -> Span:
     return job.times.start_seconds - _SECONDS_BEFORE, job.times.start_seconds + ahead_seconds
 
 
-def _curves(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> list[Curve]:
-    (vm,) = job.vms
+def _curves(job: Job[Any], vm: VirtualMachine, traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> list[Curve]:
     curves: list[Curve] = []
     for group in groups:
         if not group.present:
@@ -76,7 +76,7 @@ def _curves(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) ->
         measured = traffic.line_of(group)
         forecast = EMPTY_LINE
         if job.backend.is_simulated:
-            forecast = _steady(forecast_line(job, DiskMetric(vm, group.present)), _job_end_seconds(job))
+            forecast = _steady(forecast_line(job, DiskMetric(vm.id, group.present)), _job_end_seconds(job))
         if job.backend.is_simulated and job.times.ended_ns is not None:
             # A sample at the very end already has the new disk in use.
             measured = with_sharp_edges(measured, job.times.ended_ns - 1)

@@ -45,15 +45,23 @@ class AddDiskGraphs(QWidget):
             self.graph.show_views([measured_view(job, job.written)])
 
 
+def words_of(job: AddDiskJob) -> JobWords:
+    """Return what the job calls its traffic and its phases."""
+    words = JobWords(counted(len(job.added.created), "New disk", "New disks"), last_mark=LaneStage.ATTACH)
+    if job.added.created and not job.added.writing_bytes:
+        return words._replace(first_mark=LaneStage.CREATE)
+    return words
+
+
 def list_views(job: AddDiskJob) -> list[GraphView]:
     """Return the views of a job that fills a file with zeros, or else the guest's own traffic, or else the phases."""
-    words = JobWords(counted(len(job.added.created), "New disk", "New disks"), last_mark=LaneStage.ATTACH)
+    words = words_of(job)
     if job.moves_data:
         return writing_views(job, job.places, job.added.writing_bytes, words)
-    if job.added.created and not job.added.writing_bytes:
-        words = words._replace(first_mark=LaneStage.CREATE)
+    if job.is_for_several:
+        return []
     courses = list_courses(job, words)
-    of_guest = guest_views(job, job.traffic, job.traffic_groups()) if not job.is_for_several else []
+    of_guest = guest_views(job, job.vm, job.traffic, job.traffic_groups())
     if not of_guest:
         return [phases_view(job, courses)]
     if job.phase is not JobPhase.DRAFTING and not job.backend.is_simulated:

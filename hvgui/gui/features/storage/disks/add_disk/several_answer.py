@@ -6,7 +6,7 @@ import msgspec
 
 from hvgui.cluster.results.brief import Brief, Figure, Remark, add_lasting_warnings
 from hvgui.cluster.results.harm_answer import few_names
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes
@@ -42,6 +42,8 @@ def answer_for_several(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
 def _draft_answer(job: AddDiskJob, draft: SeveralDisksDraft) -> Brief:
     if draft.input_error:
         return Brief(draft.input_error, Rating.BAD)
+    if not draft.checks:
+        return Brief(draft.obstacle, NEUTRAL)
     if not draft.requests:
         # One refusal of each kind is enough.
         first_by_code: dict[str, Problem] = {}

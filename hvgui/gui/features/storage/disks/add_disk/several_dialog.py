@@ -1,21 +1,40 @@
-"""The Add disk dialog for several VMs. Its stage has a row for each."""
+"""The Add disk dialog for several VMs. Its table has a row for each."""
 
+from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
+from itertools import islice
 
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of
-from hvgui.gui.features.storage.disks.add_disk.graphs import list_views
+from hvgui.gui.features.storage.disks.add_disk.graphs import list_views, words_of
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisksFix, SeveralDisksDraft
 from hvgui.gui.features.storage.disks.add_disk.several_form import SeveralVmsForm
+from hvgui.gui.features.storage.disks.add_disk.several_rows import (
+    disk_columns,
+    disk_row,
+    list_volumes,
+    volume_with_room,
+)
+from hvgui.gui.features.storage.disks.disk_traffic import DiskTraffic
+from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.jobs.afterward.titles import JobSides
+from hvgui.gui.jobs.answers.unknowns import Offer
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.experiment.writing.mode import WritingExperimentMode
-from hvgui.gui.jobs.graphs.graph import JobGraph
+from hvgui.gui.jobs.graphs.views import GraphView
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.vm_table.rows import TargetOption, VmRow, row_names
+from hvgui.gui.jobs.vm_table.stage import TableStage
+from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
@@ -27,9 +46,9 @@ def dialog_for_several(job: AddDiskJob, context: CommandContext) -> Steps:
     if isinstance(job.draft, SeveralDisksDraft):
         form.show_choices(job.draft.choices)
     yield form
-    graph = JobGraph(job, None)
-    yield graph
-    return SeveralDisksDialog(context, job, form, graph)
+    stage = TableStage(job, VmTable(job, disk_columns(), form.steering, target_title="Store on"))
+    yield stage
+    return SeveralDisksDialog(context, job, form, stage)
 
 
 class SeveralDisksDialog(JobDialog[AddDiskJob]):
@@ -39,12 +58,23 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
     offers_copy_result = True
     has_afterward = True
 
-    def __init__(self, context: CommandContext, job: AddDiskJob, form: SeveralVmsForm, graph: JobGraph) -> None:
-        super().__init__(context, job, form, PictureArea(graph))
+    def __init__(self, context: CommandContext, job: AddDiskJob, form: SeveralVmsForm, stage: TableStage[VmId]) -> None:
+        super().__init__(context, job, form, stage)
         self.form = form
-        self.graph = graph
+        self.stage = stage
+        self.table = stage.table
+        self.graph = stage.graph
         self.experiment = WritingExperimentMode(self)
-        graph.view_selected.connect(self.draw)
+        self._names = row_names(job.cluster, job.vms)
+        self._traffic: dict[VmId, DiskTraffic] = {}
+        """That of the VM in view."""
+        self.table.list_targets = self._list_volumes
+        stage.join(self)
+
+    @property
+    def _draft(self) -> SeveralDisksDraft:
+        draft = self.job.draft
+        return draft if isinstance(draft, SeveralDisksDraft) else SeveralDisksDraft()
 
     def job_sides(self) -> JobSides:
         return JobSides(tr("With the disks"), tr("Without the disks"))
@@ -56,11 +86,61 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
         return answer_of(self.job, self.context.cluster_view)
 
     def draw(self) -> None:
-        views = list_views(self.job)
-        if not self.job.backend.is_simulated:
+        job = self.job
+        views = list_views(job)
+        if not job.backend.is_simulated:
             # No poll measures the steps of a series, so their times stay those of the forecast.
             views = [replace(view, is_assumed=True) for view in views]
-        self.graph.show_views(views)
+        if not job.moves_data:
+            views += self._views_of_guest()
+        self.stage.draw(job.vms, self._row_at, views, words_of(job), self._writing_bytes)
+
+    def _views_of_guest(self) -> list[GraphView]:
+        """A disk that takes no time to write has no graph of its own. This one shows that its VM runs on."""
+        job = self.job
+        vm = job.cluster.vms.get(job.vms[0] if self.table.current_key is None else self.table.current_key)
+        if vm is None:
+            return []
+        if vm.id not in self._traffic:
+            self._traffic = {vm.id: job.new_traffic()}
+        traffic = self._traffic[vm.id]
+        return guest_views(job, vm, traffic, traffic.groups(vm, frozenset(), None))
+
+    def _writing_bytes(self, vm: VmId) -> float:
+        disk = self._draft.disks.get(vm)
+        return disk.file_bytes if disk is not None and disk.kind is DiskKind.FIXED else 0.0
+
+    def _row_at(self, number: int) -> VmRow:
+        vm = self.job.vms[number]
+        return disk_row(self.job.cluster, self._draft, vm, self._names[vm])._replace(cure=self._cure_of(vm))
+
+    def _list_volumes(self, vm: VmId) -> Iterator[TargetOption[StoragePlace]]:
+        return list_volumes(self.job.cluster, self._draft, vm)
+
+    def _cure_of(self, vm: VmId) -> Offer | None:
+        job = self.job
+        if job.phase is not JobPhase.DRAFTING or job.why_frozen():
+            return None
+        if (place := volume_with_room(job.cluster, self._draft, vm)) is not None:
+            label = tr("Use {volume}", volume=place.name_in(job.cluster))
+            return Offer(label, partial(self.form.steering.pin, vm, place))
+        fix = self._fix_of_vm(vm)
+        return None if fix is None else Offer(fix.label, partial(self.apply_fix, fix))
+
+    def _fix_of_vm(self, vm: VmId) -> Fix | None:
+        """Return what changes a VM that is left out, and not the form."""
+        refusal = self._draft.left_out.get(vm)
+        if refusal is None or vm not in self.job.cluster.vms:
+            return None
+        request = next(request for request in self._draft.wanted if request.named_vm == vm)
+        fix = fix_for(self.job.cluster, request, refusal)
+        return fix if fix is not None and fix.instead is None else None
+
+    def remedy_for(self, brief: Brief) -> Fix | None:
+        fix = super().remedy_for(brief)
+        refused = (vm for vm, refusal in self._draft.left_out.items() if refusal.code == brief.code)
+        is_in_row = any(fix == self._fix_of_vm(vm) for vm in islice(refused, 1))
+        return None if is_in_row else fix
 
     def apply_fix(self, fix: Fix) -> None:
         super().apply_fix(fix)

@@ -7,6 +7,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.add_disk.form import DISK_KINDS
 from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisks, SeveralDisksDraft, draft_for_several
+from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.tree import name_key
@@ -27,6 +28,8 @@ class SeveralVmsForm(FormPage):
         self._context = context
         self._vms = vms
         self._is_lab = is_lab
+        self.steering = Steering[VmId, StoragePlace](self)
+        self._last_place: StoragePlace | None = None
         first = EqualDisks()
         kinds = {kind: tr(DISK_KINDS[kind]) for kind in (DiskKind.DYNAMIC, DiskKind.FIXED)}
         self._size = quantity("disk size", tr("&Size"), first.size_bytes, SIZE)
@@ -39,13 +42,18 @@ class SeveralVmsForm(FormPage):
         self.form.setVerticalSpacing(12)
         self.column.addStretch(1)
         self.add_rows((self._size, self._kind, self._place, self._format, self._replicate))
+        self.steering.changed.connect(self.recheck)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._follow_cluster)
 
     def recheck(self) -> None:
         # A field completes its unit when it loses the focus, which it also does when the lab is closed.
-        if self._context.has_lab:
-            super().recheck()
+        if not self._context.has_lab:
+            return
+        if self._place.value != self._last_place:  # A place for all replaces those of the rows.
+            self._last_place = self._place.value
+            self.steering.unpin_all()
+        super().recheck()
 
     def _follow_cluster(self, refresh: Refresh) -> None:
         concerns_vms = any(vm.id in refresh.vms or vm.owner in refresh.nodes for vm in self._records())
@@ -74,6 +82,8 @@ class SeveralVmsForm(FormPage):
             self._place.value = choices.place
             self._format.value = choices.formats
             self._replicate.value = choices.replicates
+        self._last_place = choices.place
+        self.steering.replace(choices.unticked, choices.pinned)
         self.recheck()
 
     def read_draft(self) -> SeveralDisksDraft:
@@ -89,5 +99,7 @@ class SeveralVmsForm(FormPage):
             self._place.value,
             formats=self._is_lab and self._format.value,
             replicates=self._is_lab and self._replicate.value,
+            unticked=self.steering.unticked,
+            pinned={vm: place for vm, place in self.steering.pinned.items() if place.exists_in(self._context.cluster)},
         )
         return draft_for_several(self._context.cluster, choices)

@@ -88,7 +88,7 @@ class ExpandDiskJob(RequestJob):
             return []
         place, change = self.space()
         views = writing_views(self, [place], self._writing_bytes, JobWords(tr("Expansion")))
-        views = views or guest_views(self, self._traffic, self._traffic.groups(self.vm, frozenset(), None))
+        views = views or guest_views(self, self.vm, self._traffic, self._traffic.groups(self.vm, frozenset(), None))
         return [*views, *space_views(self, place, change)]
 
     def space(self) -> tuple[StoragePlace | None, SpaceChange]:
