@@ -34,6 +34,8 @@ class ScriptedSession:
     is_read_only = False
     following = None
     notice = ""
+    arrangement = ""
+    path = None
 
     def __init__(self, record: ClusterRecord | None = None) -> None:
         self.record = record if record is not None else streaming_record()

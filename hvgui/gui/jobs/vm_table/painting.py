@@ -19,8 +19,8 @@ GAP = 8
 ICON_PIXELS = 16
 BEFORE_TEXT = ICON_PIXELS + GAP
 """The room for an icon or a check box."""
-_MAX_TEXT_SHARE = 0.24
-_MIN_LANE_SHARE = 0.2
+_MAX_TEXT_SHARE = 0.28
+_MIN_LANE_SHARE = 0.1
 _WRAPPED = int(LEFT) | int(Qt.TextFlag.TextWordWrap)
 
 
@@ -43,11 +43,12 @@ def wanted_width(inks: CardStyle, entry: TableColumn, rows: Sequence[VmRow]) -> 
 
 
 def share_width(columns: Sequence[TableColumn], wanted: Sequence[int], width: int) -> list[int]:
-    """Return the width of each column. Long texts give way to the lanes."""
-    limit = _MAX_TEXT_SHARE * width
-    of_texts = [0 if entry.column.share else min(limit, own) for entry, own in zip(columns, wanted, strict=True)]
-    scale = min(1.0, (1 - _MIN_LANE_SHARE) * width / max(1, sum(of_texts)))
-    widths = [int(scale * own) for own in of_texts]
+    """Return the width of each column. The longest texts give way to the lanes."""
+    of_texts = [0 if entry.column.share else own for entry, own in zip(columns, wanted, strict=True)]
+    limit = int(_MAX_TEXT_SHARE * width)
+    while limit > 0 and sum(min(limit, own) for own in of_texts) > (1 - _MIN_LANE_SHARE) * width:
+        limit -= 1
+    widths = [min(limit, own) for own in of_texts]
     shares = [entry.column.share if own else 0.0 for entry, own in zip(columns, wanted, strict=True)]
     if not any(shares):
         shares = [float(entry.content is Content.LANE) for entry in columns]

@@ -15,7 +15,7 @@ from hvgui.gui.graphs.graph import Graph, GraphTable
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.painting import LanePainter, LaneScale
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.vm_table.model import Content, VmTableModel, arrange_columns
+from hvgui.gui.jobs.vm_table.model import Content, VmTableModel, arrange_columns, link_text
 from hvgui.gui.jobs.vm_table.painting import row_height, share_width, wanted_width
 from hvgui.gui.jobs.vm_table.rows import Column, TargetOption, VmRow
 from hvgui.gui.jobs.vm_table.steering import Steering
@@ -179,7 +179,9 @@ class VmTable[K: Hashable](Graph, QWidget):
         view.now_seconds = in_seconds(self._now_ns) if bars and not job.phase.is_over else None
         view.forecast_name = tr("Forecast" if job.drawn_range is None else "At an assumed speed")
         self._fit_columns(rows)
-        drawn = (numbers, rows, view.scale, view.now_seconds, job.phase, self._is_assumed)
+        # A cure is a new function each time.
+        looks = [(row._replace(cure=None), link_text(row)) for row in rows]
+        drawn = (numbers, looks, view.scale, view.now_seconds, job.phase, self._is_assumed)
         if drawn != self._drawn:
             self._drawn = drawn
             self._update_all()

@@ -61,7 +61,7 @@ def test_vm_for_which_the_others_leave_no_space_is_left_out_by_name(lab):
     job = _drafted(lab, EqualDisks(VMS, _share_of_room(lab, 0.55), DiskKind.FIXED))
     answer = draft_answer(job, own_words(job, None))
     assert (answer.rating, job.verb) == (Rating.WARNING, "&Add 2 of 3")
-    assert answer.sentence.startswith("VM02 is left out. It needs ")
+    assert answer.sentence.startswith("VM02 is left out. VM02 needs ")
     free = format_bytes(known_room(lab.cluster, StoragePlace(VOLUME1)))
     assert f"Volume1 has {free} free, but VM00 takes " in answer.text
     lab.finish(lab.send(job, job.draft))

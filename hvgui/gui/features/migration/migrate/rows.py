@@ -107,7 +107,7 @@ def list_targets(job: MigrateJob, vm: VmId) -> Iterator[TargetOption[NodeId]]:
     for node in sorted(cluster.nodes.values(), key=lambda node: name_key(node.name)):
         if node.id == cluster.vms[vm].owner:
             continue
-        text = tr("{node}\t{size} free", node=node.name, size=format_bytes(max(0, cluster.free_bytes_on(node.id))))
+        text = tr("{node}, {size} free", node=node.name, size=format_bytes(max(0, cluster.free_bytes_on(node.id))))
         if not node.is_up or doubt_on_free_memory(cluster, node.id):
             text = node.name
         refusals = request_for(choices, vm, node.id).refusals(cluster)

@@ -30,12 +30,14 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.experiment.writing.mode import WritingExperimentMode
 from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.vm_table.places import cure_for_space
 from hvgui.gui.jobs.vm_table.rows import TargetOption, VmRow, row_names
 from hvgui.gui.jobs.vm_table.stage import TableStage
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.style.translate import tr
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
 
@@ -119,11 +121,11 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
 
     def _cure_of(self, vm: VmId) -> Offer | None:
         job = self.job
-        if job.phase is not JobPhase.DRAFTING or job.why_frozen():
+        if job.phase is not JobPhase.DRAFTING or job.why_frozen() or vm not in job.cluster.vms:
             return None
-        if (place := volume_with_room(job.cluster, self._draft, vm)) is not None:
-            label = tr("Use {volume}", volume=place.name_in(job.cluster))
-            return Offer(label, partial(self.form.steering.pin, vm, place))
+        if isinstance(lack := self._draft.left_out.get(vm), LackOfSpace):
+            other = volume_with_room(job.cluster, self._draft, vm, lack)
+            return cure_for_space(self.context, lack.place, other, partial(self.form.steering.pin, vm))
         fix = self._fix_of_vm(vm)
         return None if fix is None else Offer(fix.label, partial(self.apply_fix, fix))
 

@@ -9,11 +9,13 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.add_disk.several_draft import SeveralDisksDraft
+from hvgui.gui.jobs.vm_table.places import place_targets, place_to_spare
 from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disks.disk_slots import slot_text
-from hvgui.requests.checks.storage.volume_choice import volume_option, volume_options
+from hvgui.requests.checks.storage.volume_choice import volume_options
 from hvgui.requests.core.lack_of_room import LackOfSpace
+from hvgui.requests.placing.volumes import left_to_spare, volumes_for_each
 
 
 def disk_columns() -> list[Column]:
@@ -40,30 +42,17 @@ def disk_row(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId, name: str) ->
 
 
 def list_volumes(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId) -> Iterator[TargetOption[StoragePlace]]:
-    """Yield the volumes for a VM's disk, best first."""
-    if vm not in cluster.vms:
-        return
-    for option in volume_options(cluster, _needed_bytes(draft), cluster.vms[vm].owner, cluster.vms[vm]):
-        if option.place.volume is None:
-            continue
-        text = option.name
-        if option.room_bytes is not None:
-            text = tr("{volume}\t{size} free", volume=option.name, size=format_bytes(max(0, option.room_bytes)))
-        yield TargetOption(option.place, text, option.no_access)
+    """Return the volumes for the menu of a VM's row."""
+    needed_bytes = draft.choices.size_bytes if draft.choices.kind is DiskKind.FIXED else 0
+    options = volume_options(cluster, needed_bytes, cluster.vms[vm].owner) if vm in cluster.vms else ()
+    return place_targets(option for option in options if option.place.volume is not None)
 
 
-def volume_with_room(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId) -> StoragePlace | None:
+def volume_with_room(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId, lack: LackOfSpace) -> StoragePlace | None:
     """Return a volume for a VM that lacks space. It keeps its margin, also with the disks of the other rows."""
-    lack = draft.left_out.get(vm)
-    if not isinstance(lack, LackOfSpace):
-        return None
-    for place, _, why_not in list_volumes(cluster, draft, vm):
-        taken_bytes = sum(disk.file_bytes for disk in draft.added.created if place.holds(cluster, disk))
-        is_roomy = volume_option(cluster, place, taken_bytes + lack.needed_bytes).rating is Rating.GOOD
-        if is_roomy and not why_not and place != lack.place:
-            return place
-    return None
-
-
-def _needed_bytes(draft: SeveralDisksDraft) -> int:
-    return draft.choices.size_bytes if draft.choices.kind is DiskKind.FIXED else 0
+    spare = left_to_spare(cluster, {}, {})
+    for disk in draft.added.created:
+        if (place := StoragePlace.of(cluster, disk)) in spare:
+            spare[place] -= disk.file_bytes
+    node = cluster.vms[vm].owner
+    return place_to_spare(dict.fromkeys(volumes_for_each(cluster, [node])[node], lack.needed_bytes), spare)
