@@ -115,8 +115,8 @@ def test_picture_takes_the_place_of_the_overview_of_several_vms(user_in) -> None
 
     clicks_item(dialog, RowTopic.PEAK)
 
-    assert dialog.several_vms.overview.isVisible()
-    assert not dialog.graphs.isVisible()
+    assert dialog.several_vms.table.isVisible()
+    assert not dialog.graphs.passes.isVisible()
 
 
 def test_keyboard_and_screen_reader_reach_the_failover_of_each_node(user_in) -> None:

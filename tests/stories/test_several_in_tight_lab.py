@@ -46,7 +46,8 @@ def test_vms_that_are_left_out_count_as_slowed_in_card_and_graph(qtbot, furnishe
     _settle(user, dialog, lambda: dialog.job.draft.partial_refusals)
 
     others = len(user.cluster.vms) - len(dialog.job.draft.requests)
-    assert dialog.graph.lower_chart.accessibleName().startswith(f"Disk latency of {others} other VMs")
+    dialog.graph.select_view("latency")
+    assert dialog.graph.chart.accessibleName().startswith(f"Disk latency of {others} other VMs")
 
 
 def test_typing_a_size_keeps_the_volume(qtbot, furnished) -> None:

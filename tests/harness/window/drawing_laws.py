@@ -21,6 +21,7 @@ from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.labels.jobs import format_time_left
 from tests.harness.window.card_laws import JOBS
 from tests.harness.window.drawings import figures, imports, lines, migrations, room
@@ -49,7 +50,7 @@ def drawn_pairs(dialog: JobDialog) -> Iterator[Pair]:
         if stage.isVisible() and stage.view is not None:
             yield from _of_written_line(dialog, stage)
             yield from _of_phases(dialog, stage)
-            yield from _of_row_labels(dialog, stage)
+            yield from _of_row_labels(dialog)
             yield from _of_latency(dialog, stage)
     if type(dialog.job).__name__ == "MigrateJob":
         yield from migrations.drawn_pairs(dialog)
@@ -120,8 +121,10 @@ def _sampled_value(dialog: JobDialog, chart: LiveChart, name: str) -> float | No
     if not isinstance(disks, DiskActivity):
         return None
     if type(job).__name__ == "AddDiskJob" and title.endswith("reads and writes") and len(chart.curves) == 1:
-        rates = disks.of_guest(job.vms[0])
-        slots = {disk.slot for disk in job.vm.disks} - job.added.slots
+        table = dialog.findChild(VmTable)
+        vm = job.vm if table is None else job.cluster.vms[table.current_key]
+        rates = disks.of_guest(vm.id)
+        slots = {disk.slot for disk in vm.disks} - (job.added.slots if table is None else set())
         # The sample may still have a disk that was removed.
         return sum(rate for slot, rate in rates.items() if slot in slots)
     san = next((san for san in job.cluster.sans.values() if title == f"Traffic of {san.name}"), None)
@@ -135,8 +138,9 @@ def _sampled_value(dialog: JobDialog, chart: LiveChart, name: str) -> float | No
 
 def _of_written_line(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     job = dialog.job
-    if not stage.chart.isVisible() or stage.view.name != "progress" or not is_settled(dialog):
+    if not stage.chart.isVisible() or stage.view.name != "progress" or not is_settled(dialog) or not stage.chart.curves:
         return
+    table = dialog.findChild(VmTable)
     curve = stage.chart.curve("Written")
     written_bytes = float(curve.measured[1][-1])
     yield Pair("the falls of the written line", int((np.diff(curve.measured[1]) < 0).sum()), 0)
@@ -151,7 +155,8 @@ def _of_written_line(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     if job.phase is JobPhase.DRAFTING and len(curve.forecast[1]):
         yield Pair("the end of the forecast line", float(curve.forecast[1][-1]), stage.chart.goal)
     if type(job).__name__ == "AddDiskJob":
-        fixed = [disk for task in tasks_of(dialog) for disk in task.added_disks.created if disk.kind is DiskKind.FIXED]
+        tasks = [task for task in tasks_of(dialog) if table is None or task.vm == table.current_key]
+        fixed = [disk for task in tasks for disk in task.added_disks.created if disk.kind is DiskKind.FIXED]
         yield Pair("all that is to be written", stage.chart.goal, sum(disk.file_bytes for disk in fixed), 0.001)
 
 
@@ -174,8 +179,10 @@ def _of_phases(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     tasks = tasks_of(dialog)
     if any(task.state is not TaskState.SUCCEEDED for task in tasks):
         return
-    if stage.rows.isVisible():
-        stretches = [stretch for row in stage.rows.rows for stretch in row.stretches if not stretch.is_mark]
+    table = dialog.findChild(VmTable)
+    if table is not None or stage.rows.isVisible():
+        rows = stage.rows.rows if table is None else table.rows()
+        stretches = [stretch for row in rows for stretch in row.stretches if not stretch.is_mark]
         shown = [(bar.stage.value, in_seconds(bar.start_ns), in_seconds(bar.end_ns)) for bar in stretches]
     elif job.drawn_range is not None:
         return
@@ -193,10 +200,11 @@ def _of_phases(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
             yield Pair(f"an end of the phase '{name}'", shown_seconds, recorded_seconds, tolerance=0.0)
 
 
-def _of_row_labels(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
+def _of_row_labels(dialog: JobDialog) -> Iterator[Pair]:
     """The row of each of several VMs names where its disk or its copy goes, and how long that takes."""
     job = dialog.job
-    if job.phase not in (JobPhase.DRAFTING, JobPhase.DONE) or not is_settled(dialog) or not stage.rows.isVisible():
+    table = dialog.findChild(VmTable)
+    if job.phase not in (JobPhase.DRAFTING, JobPhase.DONE) or not is_settled(dialog) or table is None:
         return
     cluster = job.cluster
     tasks = tasks_of(dialog)
@@ -204,23 +212,24 @@ def _of_row_labels(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
         return
     vms = job.forecast.preview.vms if job.phase is JobPhase.DRAFTING else cluster.vms.values()
     ids = {vm.name: vm.id for vm in vms}
-    for labels in stage.rows._lanes.values():
-        own = [task for task in tasks if task.vm == ids.get(labels.name)]
+    for row in table.rows():
+        own = [task for task in tasks if task.vm == ids.get(row.name)]
         if not own:
             continue
         if seconds := in_seconds(sum(task.ended_ns - start_ns_of(task) for task in own)):
-            yield Pair("the time of a row", labels.ending.removesuffix(" (assumed)"), format_time_left(seconds))
+            yield Pair("the time of a row", row.takes.removesuffix(" (assumed)"), format_time_left(seconds))
         if own[0].kind.creates_vm:
-            yield Pair("the node of a row", labels.target, f"on {cluster.nodes[own[0].target].name}")
+            node = cluster.nodes[own[0].target].name
+            yield Pair("the node of a row", node in (row.target, *(cell.text for cell in row.cells)), True)
         elif own[0].added_disks and (disk := own[0].added_disks.disks[0]).volume in cluster.volumes:
             _, controller, location = disk.slot
             place = [f"{controller}:{location}", cluster.volumes[disk.volume].name]
-            yield Pair("the place of a row", labels.target.replace(",", "").split()[1:], place)
+            yield Pair("the place of a row", [row.cells[1].text.split()[1], row.target], place)
 
 
 def _of_latency(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     job = dialog.job
-    lane = stage.lower_chart
+    lane = stage.chart if stage.view.name == "latency" else stage.lower_chart
     if not lane.isVisible() or job.phase is not JobPhase.DRAFTING or not is_settled(dialog):
         return
     if stage.chart.isVisible():

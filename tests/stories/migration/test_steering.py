@@ -108,7 +108,7 @@ def test_vm_without_room_on_the_common_target_is_cured_in_its_row(qtbot, furnish
 
 
 def test_disk_without_room_is_cured_in_its_row_and_each_vm_has_its_graph(qtbot, furnished) -> None:
-    app = furnished(sample("medium-business"))
+    app = furnished(sample("todays-business"))
     cluster = cluster_of(app)
     vms = [vm.id for vm in cluster.vms.values() if vm.name.startswith("APP")][:5]
     dialog, table = _open(qtbot, app, "vm.add-disk", vms)

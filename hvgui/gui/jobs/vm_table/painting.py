@@ -29,7 +29,7 @@ def row_height(inks: CardStyle) -> int:
     return 2 * QFontMetrics(inks.small).height() + 5
 
 
-def wanted_width(inks: CardStyle, entry: TableColumn, rows: Sequence[VmRow]) -> int:
+def wanted_width(inks: CardStyle, entry: TableColumn, rows: Sequence[VmRow], *, is_steered: bool) -> int:
     """Return the width that a column needs for these rows. 0: they have nothing in it."""
     if entry.column.follows_lane:
         rows = [row for row in rows if not row.reason]
@@ -38,15 +38,20 @@ def wanted_width(inks: CardStyle, entry: TableColumn, rows: Sequence[VmRow]) -> 
         return 0
     font = inks.bold if entry.content is Content.NAME else inks.body
     width = max(text_width(inks.small, entry.column.title), *(text_width(font, text) for text in texts))
-    icons = {Content.NAME: 2 * BEFORE_TEXT - GAP, Content.TARGET: BEFORE_TEXT - GAP}
+    behind_text = ICON_PIXELS if is_steered else 0
+    icons = {Content.NAME: BEFORE_TEXT + behind_text, Content.TARGET: behind_text}
     return width + icons.get(entry.content, 0) + 2 * GAP + 2
 
 
 def share_width(columns: Sequence[TableColumn], wanted: Sequence[int], width: int) -> list[int]:
-    """Return the width of each column. The longest texts give way to the lanes."""
+    """Return the width of each column. In a narrow table, the sizes go first, and then the longest texts shrink."""
     of_texts = [0 if entry.column.share else own for entry, own in zip(columns, wanted, strict=True)]
+    room = (1 - _MIN_LANE_SHARE) * width
     limit = int(_MAX_TEXT_SHARE * width)
-    while limit > 0 and sum(min(limit, own) for own in of_texts) > (1 - _MIN_LANE_SHARE) * width:
+    if sum(min(limit, own) for own in of_texts) > room:
+        is_spared = [entry.content is Content.OWN and not entry.column.follows_lane for entry in columns]
+        of_texts = [0 if spared else own for spared, own in zip(is_spared, of_texts, strict=True)]
+    while limit > 0 and sum(min(limit, own) for own in of_texts) > room:
         limit -= 1
     widths = [min(limit, own) for own in of_texts]
     shares = [entry.column.share if own else 0.0 for entry, own in zip(columns, wanted, strict=True)]
@@ -109,7 +114,7 @@ class RowPlaces(NamedTuple):
         for entry, cell in zip(self.columns, self.cells, strict=True):
             if entry.content is Content.LANE:
                 break
-            if entry.cell_of(row).text:
+            if entry.cell_of(row).text and cell.width() > 0:
                 place.setLeft(cell.right() + 2 * GAP)
         if link_text(row):
             place.setRight(self.link(inks, row).left() - GAP)

@@ -190,7 +190,7 @@ class VmTable[K: Hashable](Graph, QWidget):
         """Columns only grow, so that they stay in place while the figures change."""
         columns = self.model.columns
         for number, entry in enumerate(columns):
-            width = wanted_width(self.view.inks, entry, rows)
+            width = wanted_width(self.view.inks, entry, rows, is_steered=self.model.steering is not None)
             is_transient = entry.content is Content.LINK and not self._job.phase.is_active
             self._wanted_widths[number] = width if is_transient else max(width, self._wanted_widths[number])
         for number, width in enumerate(share_width(columns, self._wanted_widths, self.view.viewport().width())):

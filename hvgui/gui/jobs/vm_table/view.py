@@ -225,6 +225,8 @@ class _Heading(QHeaderView):
         return QSize(0, self._view.inks.line + GAP)
 
     def paintSection(self, painter: QPainter, rect: QRect, number: int) -> None:
+        if rect.isEmpty():
+            return
         view = self._view
         inks = view.inks
         entry = view.rows.columns[number]
