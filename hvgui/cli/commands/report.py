@@ -29,7 +29,7 @@ from hvgui.exchange.delivery.message import report_message
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.recognition import FileKind, unsupported_file_message
+from hvgui.exchange.recognition import FileKind, kind_of, unsupported_file_message
 from hvgui.exchange.recording.locks import HeldByReportError, report_lock
 from hvgui.exchange.reports.daily_report import DailyReport, body_lines, daily_html, for_programs
 from hvgui.lab.daily.morning import Morning, UnreadMorning, morning_of
@@ -37,6 +37,7 @@ from hvgui.lab.daily.news import telling_of
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.daily.told import TERMINAL, Told, load_readers, reported_path, save_kept
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.inventory_source import record_inventory
 from hvgui.real_cluster.following.one_reading import todays_reading
 
 if TYPE_CHECKING:
@@ -54,6 +55,7 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
             """\
             examples:
               hvgui report OFFICE --record office.hvrec --notify addresses.txt
+              hvgui report office.json --record office.hvrec --only-news
               hvgui report --practice --html today.html
 
             JSON keys:
@@ -73,7 +75,7 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
         "--record",
         type=Path,
         metavar="FILE.hvrec",
-        help="add the reading to this recording, and report what is new since its last one",
+        help="add the reading or the inventory to this recording, and report what is new since its last one",
     )
     add_sending_arguments(parser, "the report")
     add("--only-news", action="store_true", help="send and print nothing if nothing is new")
@@ -122,8 +124,11 @@ def _check_options(options: argparse.Namespace) -> None:
         named_file = Path(options.cluster)
         if message := unsupported_file_message(named_file, FileKind.INVENTORY, FileKind.RECORDING):
             raise BadInputError(message)
-        if options.record is not None:
-            raise BadInputError(f"Can't record {options.cluster} because it's no running cluster. Leave out --record.")
+        if options.record is not None and not (named_file.is_file() and kind_of(named_file) is not FileKind.RECORDING):
+            raise BadInputError(
+                f"Can't record {options.cluster} because it's neither a running cluster nor an inventory. "
+                "Leave out --record."
+            )
     if options.record is not None:
         check_recording(options.record)
     elif options.only_news:
@@ -164,7 +169,10 @@ def _read(options: argparse.Namespace, risks: LabRisks | None) -> tuple[Morning 
 
         try:
             if _names_file_or_sample(options.cluster):
-                return check(options.cluster), time.time_ns() // 1_000_000
+                named = options.cluster
+                if options.record is not None:
+                    named = str(record_inventory(Path(named), options.record))
+                return check(named), time.time_ns() // 1_000_000
             source = source_of(options.cluster)
             with todays_reading(source, options.record, lambda text, share: bar.reached(share, 1.0, text)) as reading:
                 return (check(str(reading)) if isinstance(reading, Path) else reading), source.now_ms()

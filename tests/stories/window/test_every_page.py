@@ -58,8 +58,9 @@ def pages_of(app, ref):
             yield name
             continue
         for part in HealthPart:
-            details.health.page.switch.buttons[part].click()
-            yield f"{name}, {part.value}"
+            if part is not HealthPart.CHANGES or app.bridge.following is not None:
+                details.health.page.switch.buttons[part].click()
+                yield f"{name}, {part.value}"
 
 
 def assert_usable(qtbot, app, name):

@@ -1,5 +1,8 @@
 """The small dialogs of the Health tab: confirm a fix, accept a risk, and read what was checked."""
 
+from collections.abc import Callable
+from typing import Any
+
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
@@ -7,30 +10,46 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
-from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.forms.fields import Field, text
 from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.graph_dialog import PictureArea
-from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.gui.widgets.question import QuestionDialog, RequestQuestion
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthReport
-from hvgui.requests.health.risks import LONGEST_NOTE, accept
+from hvgui.requests.health.risks import LONGEST_NOTE, AcceptRisk, accept
 
 
 def accept_risk(finding: HealthFinding, context: CommandContext) -> RequestQuestion:
     """Return the question that accepts a finding with a note, or changes the note."""
-    example = tr("Why it's acceptable, who decided, and until when")
-    note = text("note", tr("&Note"), finding.accepted or "", example=example, most=LONGEST_NOTE)
-    lasting = tr("It stays accepted in later readings, unless it becomes more serious.")
+    note = _note_field(finding)
+    lasting = tr("It stays accepted in later readings, unless it becomes more serious or spreads.")
     return RequestQuestion(
-        context,
-        finding.title,
-        lambda: (accept(finding, note.value),),
-        name="accept risk",
-        title=tr("Accept this risk"),
-        verb=tr("Save") if finding.is_accepted else tr("Accept"),
-        note=f"{finding.consequence} {lasting}",
-        field=note,
+        context, finding.title, lambda: (accept(finding, note.value),), **_parts(finding, note, lasting)
     )
+
+
+def accept_real_risk(finding: HealthFinding, parent: QWidget, send: Callable[[AcceptRisk], None]) -> QuestionDialog:
+    """Return the same question for a followed cluster. Nothing is changed there, so it has nothing to check."""
+    note = _note_field(finding)
+    lasting = tr("Reports and alerts from this recording leave it out too, unless it becomes more serious or spreads.")
+    return QuestionDialog(
+        parent, finding.title, on_accept=lambda: send(accept(finding, note.value)), **_parts(finding, note, lasting)
+    )
+
+
+def _note_field(finding: HealthFinding) -> Field[str]:
+    example = tr("Why it's acceptable, who decided, and until when")
+    return text("note", tr("&Note"), finding.accepted or "", example=example, most=LONGEST_NOTE)
+
+
+def _parts(finding: HealthFinding, note: Field[str], lasting: str) -> dict[str, Any]:
+    return {
+        "name": "accept risk",
+        "title": tr("Accept this risk"),
+        "verb": tr("Save") if finding.is_accepted else tr("Accept"),
+        "note": f"{finding.consequence} {lasting}",
+        "field": note,
+    }
 
 
 def basis_dialog(report: HealthReport, parent: QWidget) -> FormDialog:

@@ -7,11 +7,11 @@ from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QAccessible, QFocusEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
+from hvgui.cluster.records.watched_past import VM_OFF
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import TOP, ShareBar
-from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_role, set_tone
@@ -51,7 +51,7 @@ class HealthRow(QWidget):
     """The row of one finding. The arrow keys go to other rows, and Enter presses its button."""
 
     asked = Signal(str, object)
-    """Emitted with `select`, `fix`, `skip`, `show`, `accept` or `reopen`, and the finding."""
+    """Emitted with `select`, `fix`, `skip`, `show`, `accept`, `meant` or `reopen`, and the finding."""
     stepped = Signal(int)
     """Emitted with the number of rows to go down."""
     followers_toggled = Signal(object)
@@ -69,6 +69,8 @@ class HealthRow(QWidget):
         self.button = push_button("", "fix", self._press, self)
         self.button.setMinimumWidth(self.fontMetrics().horizontalAdvance("n" * _BUTTON_LETTERS))
         keep_space(self.button)
+        self.meant = push_button("", "meant to be off", lambda: self._ask("meant"), self)
+        keep_space(self.meant)
         self.details: FindingDetails | None = None
         """Built when the row is first selected."""
         self.new_mark = Label(tr("New"), self, role="new")
@@ -77,7 +79,7 @@ class HealthRow(QWidget):
         keep_space(self.followers)
         title = hbox((self._title, 1), (self.new_mark, 0, TOP), spacing=_GAP)
         texts = vbox(title, hbox((self._consequence, 1), (self.followers, 0, TOP), spacing=_GAP), spacing=4)
-        self._column = vbox(hbox((texts, 1), (self.button, 0, TOP), spacing=_GAP), spacing=4)
+        self._column = vbox(hbox((texts, 1), (self.button, 0, TOP), (self.meant, 0, TOP), spacing=_GAP), spacing=4)
         self.setLayout(hbox((self._icon, 0, TOP), (self._column, 1), margins=(11, 9, 9, 8), spacing=_GAP))
 
     def show_followers(self, followers: Sequence[HealthFinding], *, are_shown: bool) -> None:
@@ -99,9 +101,10 @@ class HealthRow(QWidget):
         # The list is one stop of the Tab key, followed by the buttons of its selected row.
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus if state.is_selected else Qt.FocusPolicy.ClickFocus)
         focus_policy = Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus
-        for button in (self.button, self.followers):
+        for button in (self.button, self.meant, self.followers):
             button.setFocusPolicy(focus_policy)
         self._update_button(state)
+        self._update_meant(state)
         if state.is_selected and self.details is None:
             self.details = FindingDetails(self)
             self.details.asked.connect(self._ask)
@@ -117,6 +120,8 @@ class HealthRow(QWidget):
         if finding.is_accepted:
             self._icon.show_tone(Ink.MUTED, "hand-stop")
             note = tr("Accepted: {note}", note=finding.accepted) if finding.accepted else tr("Accepted without a note.")
+            if finding.kind == VM_OFF and not finding.accepted:
+                note = tr("Meant to be off, until the next start.")
             consequence = f"{consequence}\n{note}"
         else:
             drawing = "info-circle" if finding.severity is HealthSeverity.INFO else ""
@@ -150,6 +155,13 @@ class HealthRow(QWidget):
         button.setAccessibleName(f"{label.removesuffix('...')}: {state.finding.title}")
         button.setAccessibleDescription(button.toolTip())
         set_role(button, "main" if state.is_selected else "")
+
+    def _update_meant(self, state: RowState) -> None:
+        finding = state.finding
+        self.meant.setVisible(finding.kind == VM_OFF and not finding.is_accepted)
+        self.meant.setText(tr("It's meant to be off" if len(finding.objects) == 1 else "They're meant to be off"))
+        self.meant.setAccessibleName(f"{self.meant.text()}: {finding.title}")
+        enable_unless(self.meant, state.why_not, tr("Keeps Health, reports and alerts quiet until the next start."))
 
     def _ask(self, action: str) -> None:
         self.asked.emit(action, self.finding)
@@ -267,8 +279,8 @@ class FindingDetails(QWidget):
         show.setVisible(has_object)
         accept.setText(tr("Change the note...") if finding.is_accepted else tr("Accept this risk..."))
         reopen.setText(tr("Don't accept it"))
-        accept.setVisible(is_simulated())
-        reopen.setVisible(finding.is_accepted and is_simulated())
+        accept.setVisible(finding.is_accepted or finding.kind != VM_OFF)
+        reopen.setVisible(finding.is_accepted)
         for link in (accept, reopen):
             enable_unless(link, state.why_not)
 

@@ -18,6 +18,7 @@ class HealthPart(enum.Enum):
     """A part of the Health tab. Its value is the text of its button."""
 
     FINDINGS = "Fix first"
+    CHANGES = "Changes"
     WHAT_IF = "What if"
     VOTES = "Votes"
     VALIDATION = "Validate"
@@ -25,7 +26,7 @@ class HealthPart(enum.Enum):
     @property
     def needs_cluster(self) -> bool:
         """Whether a standalone host goes without it."""
-        return self is not HealthPart.FINDINGS
+        return self not in (HealthPart.FINDINGS, HealthPart.CHANGES)
 
 
 class PartSwitch(QWidget):
@@ -49,10 +50,11 @@ class PartSwitch(QWidget):
         self.setLayout(hbox(*self.buttons.values(), margins=0, spacing=4))
         self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
 
-    def leave_out_parts_of_cluster(self) -> None:
-        """Offer only what a standalone host has."""
+    def offer_parts(self, *, is_standalone: bool, is_followed: bool) -> None:
+        """Leave out what a standalone host lacks, and the changes of a lab, which its timeline has."""
         for part, button in self.buttons.items():
-            button.setHidden(part.needs_cluster)
+            if (is_standalone and part.needs_cluster) or (part is HealthPart.CHANGES and not is_followed):
+                button.hide()
 
     def show_tone(self, part: HealthPart, tone: Tone, sentence: str) -> None:
         """Mark a part whose answer is a warning or worse, and give its button the answer as a tooltip."""
