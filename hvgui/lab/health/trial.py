@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, RecordFact
+from hvgui.cluster.records.watched_past import VM_OFF
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -33,6 +34,7 @@ _NOW_LABEL = "Now"
 _AFTER_LABEL = "After the fix"
 _after_fix = partial(FixFigure, _AFTER_LABEL)
 _RESULT_SENTENCES = {
+    VM_OFF: "It runs again.",
     "missing-updates": "The node has the updates of the others.",
     "missing-switch": "All nodes have the switch.",
     "no-witness": "The cluster has a witness.",

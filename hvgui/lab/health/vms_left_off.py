@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
+from datetime import UTC, datetime, tzinfo
 
 from msgspec.structs import replace
 
@@ -12,6 +13,7 @@ from hvgui.cluster.records.watched_past import VM_OFF, OpenStop
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.rules.vms.partners import is_last_of_partners
 from hvgui.cluster.rules.vms.protection import age_text
+from hvgui.cluster.values.calendar import format_day
 from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, on_vm, one_if_many, with_button
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.health.risks import accepted_note
@@ -53,12 +55,18 @@ def _finding(cluster: Cluster, vm: VirtualMachine, stop: OpenStop, now_ms: int) 
     length = age_text((now_ms - stop.began_ms) // 1000)
     title = f"{vm.name} has been {_STATES[vm.state]} for {length if stop.is_exact else f'at least {length}'}"
     severity, why = _weight(cluster, vm)
-    habit = "It was running before, and no step of hvgui was meant to leave it stopped."
+    began = datetime.fromtimestamp(stop.began_ms / 1000, _zone_of(cluster))
+    habit = f"It {'stopped' if stop.is_exact else 'was first seen so'} at {began:%H:%M} on {format_day(began.date())}."
     if stop.usual_ms >= _GRACE_MS:
-        habit = f"It usually runs again within {age_text(stop.usual_ms // 1000)}."
+        habit += f" It usually runs again within {age_text(stop.usual_ms // 1000)}."
     verb = "Resume" if vm.state is VmState.PAUSED else "Start"
     advice = f"{verb} {vm.name}, unless it's meant to be off."
     return on_vm(VM_OFF, vm, severity, title, f"{habit} {why}".rstrip(), advice, Urgency.NOW)
+
+
+def _zone_of(cluster: Cluster) -> tzinfo:
+    zone = datetime.fromisoformat(cluster.collected).tzinfo if cluster.collected else None
+    return zone or UTC
 
 
 def _weight(cluster: Cluster, vm: VirtualMachine) -> tuple[HealthSeverity, str]:

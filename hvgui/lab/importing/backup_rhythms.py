@@ -4,6 +4,7 @@ A VM with backups from Monday to Friday has gaps of one day, and of three. A gap
 has missed a backup after three and a half days. Until two weekends were seen, a weekend has the benefit of the doubt.
 """
 
+from calendar import SATURDAY, SUNDAY
 from collections.abc import Sequence
 from datetime import datetime, timedelta, tzinfo
 from itertools import pairwise
@@ -15,7 +16,6 @@ from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS
 _LONGEST_UNWATCHED_MS = DAY_MS + 6 * HOUR_MS
 """A reading only has the last backup. After a longer time without readings, it may hide others."""
 _WEEKEND_MS = 3 * DAY_MS
-_SATURDAY = 5
 _MIN_GAPS = 2
 
 
@@ -37,15 +37,14 @@ def rhythm_of(sightings: Sequence[tuple[int, int]], zone: tzinfo) -> BackupRhyth
 def _weekend_gap_ms(gaps: Sequence[tuple[int, int]], last_ms: int, zone: tzinfo) -> int:
     """Return the gap that a weekend may have, as long as too few were seen to show that twice."""
 
-    def next_day(backup_ms: int) -> datetime:
-        return datetime.fromtimestamp(backup_ms / 1000, zone) + timedelta(days=1)
+    def day_after(backup_ms: int) -> int:
+        return (datetime.fromtimestamp(backup_ms / 1000, zone) + timedelta(days=1)).weekday()
 
-    over_weekend = [gap for gap in gaps if next_day(gap[0]).weekday() >= _SATURDAY]
-    weeks = {next_day(earlier_ms).isocalendar()[:2] for earlier_ms, _ in over_weekend}
-    due = next_day(last_ms)
-    seen_weekdays = {next_day(earlier_ms).weekday() for earlier_ms, _ in over_weekend}
-    if due.weekday() >= _SATURDAY and due.weekday() not in seen_weekdays:
-        return _WEEKEND_MS
-    if len(weeks) != 1:
-        return 0
-    return min(_WEEKEND_MS, max(later_ms - earlier_ms for earlier_ms, later_ms in over_weekend))
+    longest_ms = 0
+    for weekday in (SATURDAY, SUNDAY):
+        lengths_ms = [later_ms - earlier_ms for earlier_ms, later_ms in gaps if day_after(earlier_ms) == weekday]
+        if not lengths_ms and day_after(last_ms) == weekday:
+            return _WEEKEND_MS
+        if len(lengths_ms) == 1:
+            longest_ms = max(longest_ms, min(_WEEKEND_MS, *lengths_ms))
+    return longest_ms

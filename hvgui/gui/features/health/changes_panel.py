@@ -153,7 +153,7 @@ class ChangesPanel(Panel):
         if len(" ".join(sentences)) > _MAX_OUTCOME_CHARACTERS:
             sentences = []
         if self._since_ns < recorded_ns:
-            sentences.append(tr("The recording begins then, so earlier changes aren't known."))
+            sentences.append(tr("The recording goes no further back."))
         outcome = " ".join(sentences)
         if not changes:
             return Brief(tr("No change was seen since {moment}", moment=since), Rating.IN_PROGRESS, outcome=outcome)

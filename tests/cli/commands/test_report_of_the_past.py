@@ -1,0 +1,134 @@
+"""What `hvgui report` can only find with a recording, and the inventories that it adds to one."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from hvgui.cli import main
+from hvgui.cluster.rules.storage.space_runway import space_runway
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.risk_file import save_risks
+from hvgui.lab.capacity.report import capacity_report
+from hvgui.lab.daily.morning import morning_of
+from hvgui.lab.forecasts.observed.health_changes import quick_findings
+from hvgui.lab.health.recorded_changes import recorded_changes
+from hvgui.requests.health.report import HealthFinding
+from hvgui.requests.health.risks import accept
+from hvgui.shipped import shipped_file
+
+pytestmark = pytest.mark.thorough
+
+
+class Timer:
+    """Reports on a host's inventory each morning, as the timer for Linux does."""
+
+    def __init__(self, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+        self.inventory = json.loads(shipped_file("samples/one-host.json").read_bytes())
+        self.path = folder / "office.json"
+        self.recording = folder / "office.hvrec"
+        self.vms = [vm for vm in self.inventory["vms"] if vm["State"] in ("Running", 2)]
+        self._capsys = capsys
+
+    def run(self, day: int, *options: str, encoding: str = "utf-8") -> tuple[int, str, str]:
+        """Collect at 09:00 on a day of November 2026, whose 2nd is a Monday."""
+        self.inventory["collected"] = f"2026-11-{day:02}T09:00:00+00:00"
+        self.path.write_text(json.dumps(self.inventory), encoding)
+        code = main(["report", str(self.path), "--record", str(self.recording), *options])
+        return code, *self._capsys.readouterr()
+
+    def findings(self, day: int, kind: str) -> list[HealthFinding]:
+        code, _, errors = self.run(day)
+        assert code == 0, errors
+        self.morning = morning_of(str(self.recording), lambda _: None)
+        return [finding for finding in self.morning.health.open_findings if finding.kind == kind]
+
+    def back_up(self, day: int, vms: list[dict]) -> None:
+        for vm in vms:
+            vm["LastSuccessfulBackupTime"] = f"2026-11-{day:02}T01:00:00Z"
+
+    def grow(self, vm: dict, more_bytes: int) -> None:
+        disk = vm["HardDrives"][0]
+        disk["FileSize"] += more_bytes
+        (drive,) = (drive for drive in self.inventory["hosts"][0]["Drives"] if disk["Path"].startswith(drive["Path"]))
+        drive["FreeSpace"] -= more_bytes
+
+
+@pytest.fixture
+def timer(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Timer:
+    return Timer(tmp_path, capsys)
+
+
+def test_inventory_is_added_once_and_an_older_one_is_refused(timer: Timer) -> None:
+    assert timer.run(3, "--only-news", encoding="utf-16")[1]
+    assert timer.run(3, "--only-news") == (0, "", "")
+    code, _, errors = timer.run(2)
+    assert code == 2
+    assert "collected before the recording's end, 2026-11-03" in errors
+    with Recording.open(timer.recording) as recording:
+        assert len(list(recording.full_readings())) == 1
+
+
+def test_deleted_vm_is_a_change_but_an_unread_list_of_vms_is_none(timer: Timer) -> None:
+    timer.run(2)
+    vms = timer.inventory["vms"]
+    timer.inventory["vms"] = []
+    timer.inventory["problems"] = [{"where": "MILL-HV1: Get-VM", "message": "The service isn't running."}]
+    timer.run(3)
+    assert recorded_changes(timer.recording, 0) == ()
+    timer.inventory |= {"vms": vms[1:], "problems": []}
+    timer.run(4)
+    assert [change.sentence for change in recorded_changes(timer.recording, 0)] == [f"{vms[0]['Name']} was deleted."]
+
+
+def test_missed_backup_is_found_on_the_second_morning_and_accepted_only_for_its_vm(timer: Timer) -> None:
+    first, second, *others = timer.vms
+    for day in (2, 3, 4):
+        timer.back_up(day, timer.vms)
+        timer.run(day)
+    timer.back_up(5, [second, *others])
+    assert not timer.findings(5, "old-backup")  # 32 hours
+    timer.back_up(6, [second, *others])
+    (missed,) = timer.findings(6, "old-backup")
+    assert missed.sentence == (
+        f"{first['Name']} has missed its backup. It usually gets one every day. The last was 2 days ago."
+    )
+
+    cluster = timer.morning.cluster
+    save_risks(timer.recording, cluster.name, accept(missed, "").risks_after(cluster.accepted_risks))
+    timer.back_up(10, others)
+    assert [finding.subject for finding in timer.findings(10, "old-backup")] == [second["Name"]]
+
+
+def test_rise_of_two_days_gives_the_days_to_health_capacity_and_the_report(timer: Timer) -> None:
+    vm = timer.vms[0]
+    assert not timer.findings(2, "volume-full")
+    timer.grow(vm, 100 * GIB)
+    assert not timer.findings(3, "volume-full")
+    timer.grow(vm, 100 * GIB)
+    (finding,) = timer.findings(4, "volume-full")
+    assert f"It has gained 100 GB a day for 2 days, mostly in the disks of {vm['Name']}." in finding.consequence
+
+    cluster = timer.morning.cluster
+    drive = next(drive for drive in cluster.node_drives.values() if vm["HardDrives"][0]["Path"].startswith(drive.path))
+    # It lasts until 97 % are in use.
+    days = pytest.approx((drive.free_bytes - 0.03 * drive.size_bytes) / (100 * GIB))
+    assert (finding.days_left, space_runway(cluster, StoragePlace.on_drive(drive)).days) == (days, days)
+    assert json.loads(timer.run(4, "--json")[1])["volumes"][0]["days_left"] == pytest.approx(finding.days_left, abs=0.1)
+    resource = min(capacity_report(cluster, 0).resources, key=lambda resource: resource.runway.days)
+    assert resource.runway.days == days
+    marked = next(point for point in resource.line(resource.runway.until) if point.day == resource.runway.until)
+    assert marked.value == pytest.approx(0.97 * resource.limit)
+
+
+def test_vm_that_stays_off_is_a_finding_of_health_and_of_no_job(timer: Timer) -> None:
+    vm = timer.vms[0]
+    timer.run(2)
+    vm["State"] = "Off"
+    assert not timer.findings(3, "vm-off")  # Without logs, it may have stopped a minute ago.
+    (finding,) = timer.findings(4, "vm-off")
+    assert finding.title == f"{vm['Name']} has been off for at least 24 hours"
+    cluster = timer.morning.cluster
+    assert finding.key not in quick_findings(cluster, 0)
