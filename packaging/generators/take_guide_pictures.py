@@ -23,6 +23,7 @@ from pictures.other_conditions import OtherConditionsScene
 from pictures.overview import OverviewScene
 from pictures.restart import RestartScene
 from pictures.scene import Scene
+from pictures.several_vms import SeveralVmsScene
 from pictures.tour import TourScene
 from pictures.vm_page import VmPageScene
 from pictures.volume import VolumeScene
@@ -194,6 +195,7 @@ SCENES: tuple[type[Scene], ...] = (
     OtherConditionsScene,
     AfterwardScene,
     RestartScene,
+    SeveralVmsScene,
     TourScene,
     ConfirmationScene,
     FollowingScene,

@@ -81,8 +81,8 @@ def test_several_migrations_get_their_lanes_and_rows(qtbot, furnished) -> None:
     user = user_in(qtbot, furnished, uneven_lab())
     user.app.window.services.ask_migration((0, 1), TaskKind.LIVE_MIGRATION, NODE2)
     dialog = user.sees(JobDialog)
-    lanes = {"the end of a lane's bar", "the names of a lane", "the time in the list of migrations"}
-    assert compared(user, dialog) >= {*lanes, "the size in the list of migrations"}
+    lanes = {"the end of a lane's bar", "the names in a row", "the time in a row"}
+    assert compared(user, dialog) >= {*lanes, "the size in a row"}
     user.presses("Memory still to move")
     assert "the memory still to move" in compared(user, dialog)
     user.presses("Each VM")
@@ -90,7 +90,7 @@ def test_several_migrations_get_their_lanes_and_rows(qtbot, furnished) -> None:
     dialog.accept()
     user.skips_to_end_of(dialog)
 
-    assert compared(user, dialog) >= {*lanes, "the end of a lane"}
+    assert compared(user, dialog) >= {*lanes, "the blackout in a row"}
 
 
 def test_migration_that_waits_for_memory_is_drawn_after_the_one_that_frees_it(qtbot, furnished) -> None:

@@ -58,6 +58,7 @@ class MovesView(QWidget):
         self.moves: Sequence[VmMove] = ()
         self.table: VmTable[Any] = VmTable(job, move_columns(), steering, parent=self)
         self.picture = JobPicture(cluster_view, "cluster picture")
+        self.picture.setMinimumHeight(_MIN_PLOT_HEIGHT)  # It scrolls before the dialog outgrows a low screen.
         self.switch = QWidget(self)
         self.picture_button = self._switch_button(tr("Nodes"), "show nodes")
         self.chart_button = self._switch_button("", "show graph")
@@ -75,7 +76,7 @@ class MovesView(QWidget):
         self._cell.setRowStretch(1, 1)
         self._cell.setRowMinimumHeight(0, self.switch.sizeHint().height())
         self._lower_parts: list[QWidget] = [self.picture]
-        self.setLayout(vbox((self.table, 1), (self._cell, 1), margins=0, spacing=4))
+        self.setLayout(vbox((self.table, 2), (self._cell, 3), margins=0, spacing=4))
         self.chart_button.toggled.connect(self.switched)
         self.table.selected.connect(self._on_row_selected)
         self.table.opened.connect(self._on_row_opened)

@@ -125,6 +125,14 @@ class VmTableModel[K: Hashable](QAbstractTableModel):
         lines += (row.reason, row.why_ticked, row.tip)
         return "\n".join(dict.fromkeys(filter(None, lines)))
 
+    def _tip_of(self, number: int, entry: TableColumn) -> str:
+        row = self.row(number)
+        own = entry.cell_of(row).text
+        if entry.content is Content.LINK and own:
+            return "\n".join(filter(None, (own, row.why_not_cancel)))
+        whole = self.text_of(number)
+        return whole if own in whole else f"{whole}\n{own}"
+
     def rowCount(self, parent: Index | None = None) -> int:
         return 0 if parent is not None and parent.isValid() else len(self.keys)
 
@@ -155,8 +163,7 @@ class VmTableModel[K: Hashable](QAbstractTableModel):
         if role == _Role.DisplayRole:
             return self.columns[index.column()].cell_of(self.row(number)).text
         if role == _Role.ToolTipRole:
-            is_link = self.columns[index.column()].content is Content.LINK
-            return (is_link and self.row(number).why_not_cancel) or self.text_of(number)
+            return self._tip_of(number, self.columns[index.column()])
         if role == _Role.AccessibleTextRole and is_name:
             return "\n".join(filter(None, (self.text_of(number), link_text(self.row(number)))))
         if role == _Role.CheckStateRole and is_name and self.steering is not None:

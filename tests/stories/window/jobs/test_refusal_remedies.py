@@ -191,7 +191,7 @@ def test_one_of_several_vms_that_fits_nowhere_has_its_bars_when_selected(qtbot, 
     qtbot.waitUntil(dialog.several_vms.overview.isVisible)
     dialog.several_vms.overview.picture.vm_opened.emit(VM)
     qtbot.waitUntil(dialog.refusal.isVisible)
-    _wait_for(qtbot, dialog, "memory")
+    _wait_for(qtbot, dialog, "No node has 16 GB free")
     qtbot.waitUntil(lambda: dialog.refusal.refused is not None)
     assert len(dialog.refusal.bars.candidates) == 2
     dialog.several_vms.show_all.click()

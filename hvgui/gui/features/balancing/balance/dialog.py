@@ -104,6 +104,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
     ) -> None:
         super().__init__(context, job, form, view)
         self.form = form
+        self.answer.move_remarks_to(form.remarks_column)
         self.load_chart = view.add_chart(tr("Load"), Quantity.SHARE)
         self._loads = LoadRequester(job.bridge, self)
         self._loads.arrived.connect(self.redraw_soon)
