@@ -83,9 +83,7 @@ def test_several_migrations_get_their_lanes_and_rows(qtbot, furnished) -> None:
     dialog = user.sees(JobDialog)
     lanes = {"the end of a lane's bar", "the names in a row", "the time in a row"}
     assert compared(user, dialog) >= {*lanes, "the size in a row"}
-    user.presses("Memory still to move")
-    assert "the memory still to move" in compared(user, dialog)
-    user.presses("Each VM")
+    assert "the memory left at the start" in compared(user, dialog)
 
     dialog.accept()
     user.skips_to_end_of(dialog)
