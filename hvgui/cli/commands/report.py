@@ -32,10 +32,11 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import FileKind, kind_of, unsupported_file_message
 from hvgui.exchange.recording.locks import HeldByReportError, report_lock
 from hvgui.exchange.reports.daily_report import DailyReport, body_lines, daily_html, for_programs
+from hvgui.lab.attention.told import Told
 from hvgui.lab.daily.morning import Morning, UnreadMorning, morning_of
 from hvgui.lab.daily.news import telling_of
 from hvgui.lab.daily.risks import LabRisks
-from hvgui.lab.daily.told import TERMINAL, Told, load_readers, reported_path, save_kept
+from hvgui.lab.daily.told import TERMINAL, load_readers, reported_path, save_kept
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.inventory_source import record_inventory
 from hvgui.real_cluster.following.one_reading import todays_reading
@@ -60,9 +61,9 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
 
             JSON keys:
               cluster, answer, rating (good, unknown, warning or bad), has_news, read, since, why_unread, undelivered
-              new[], gone[], remaining[] (these three are findings), incidents[], volumes[], patch_night (null unless
-                one is in progress, or has ended since the last report), node_failure (null for a standalone host, or if
-                the cluster couldn't be read): text, detail, rating, is_new, key, days_left
+              new[], gone[], remaining[] (these three are findings), incidents[], changes[], volumes[], patch_night
+                (null unless one is in progress, or has ended since the last report), node_failure (null for a
+                standalone host, or if the cluster couldn't be read): text, detail, rating, is_new, key, days_left
 
             """
         )

@@ -104,6 +104,16 @@ class ClusterFacts(msgspec.Struct, frozen=True, gc=False):
     wasn't removed."""
 
 
+class FoundObject(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """An object of one of Health's findings in a reading. The fields are explained at `ToldFinding`."""
+
+    key: str
+    cause: str
+    object_id: str
+    name: str
+    days_left: float | None
+
+
 class ReadingDetails(msgspec.Struct, frozen=True, gc=False):
     """The large parts of a reading."""
 
@@ -113,6 +123,8 @@ class ReadingDetails(msgspec.Struct, frozen=True, gc=False):
     """The findings of the reading's import: severity, place and sentence."""
     health: tuple[tuple[str, str, str], ...] | None = None
     """What a first look at its health found: key, severity and title. None: it wasn't checked."""
+    health_objects: tuple[FoundObject, ...] | None = None
+    """The objects of those findings. None: an earlier version has made the reading."""
 
     def packed(self) -> bytes:
         """Return the details compressed, as `Reading.packed` stores them."""

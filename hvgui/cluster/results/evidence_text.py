@@ -89,15 +89,15 @@ def _blind_spot_sentence(kind: BlindSpotKind, logs: tuple[WindowsLog, ...], time
 
 
 def unplaced_title(lines: Sequence[IncidentEvidence]) -> str:
-    """Return `3 errors and 1 warning that hvgui can't place`."""
+    """Return `3 errors and 1 warning with no known cause`."""
     counts = Counter(_LEVEL_NOUNS[event.level] for line in lines for event in line.events)
     nouns = (noun for noun in dict.fromkeys(_LEVEL_NOUNS.values()) if counts[noun])
     phrases = [f"{counts[noun]:,} {noun}{plural(counts[noun], '', 's')}" for noun in nouns]
-    return f"{list_names(phrases)} that hvgui can't place"
+    return f"{list_names(phrases)} with no known cause"
 
 
 def full_tally_text(happened: WhatHappened) -> str:
-    """Return `1 outage, 2 errors that hvgui can't place`. Empty: there is neither."""
+    """Return `1 outage, 2 errors with no known cause`. Empty: there is neither."""
     phrases = [tally_text(happened.incidents)]
     if happened.unplaced:
         phrases.append(unplaced_title(happened.unplaced))

@@ -6,10 +6,10 @@ from typing import NamedTuple
 import msgspec
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import count_of
 from hvgui.exchange.reports.rendering import render
 
 _MAX_LINES_OF_A_SECTION = 12
-_MAX_CALM_VOLUMES = 4
 
 
 class ReportLine(msgspec.Struct, frozen=True):
@@ -57,6 +57,7 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
     gone: tuple[ReportLine, ...] = ()
     incidents: tuple[ReportLine, ...] = ()
     patch_night: ReportLine | None = None
+    changes: tuple[ReportLine, ...] = ()
     node_failure: ReportLine | None = None
     volumes: tuple[ReportLine, ...] = ()
     """The one that runs out first comes first."""
@@ -65,20 +66,45 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
 
     def sections(self) -> list[Section]:
         """Return the parts of the page that have something to say, with long lists cut short."""
-        trouble_count = sum(volume.rating is not Rating.GOOD for volume in self.volumes)
+        node_failure = [self.node_failure] if self.node_failure else []
+        is_quiet = len(self.incidents) == 1 and self.incidents[0].rating is Rating.GOOD
+        all_right = [*(self.incidents if is_quiet else ()), *_good(node_failure), *self._healthy_volumes()]
         sections = (
             Section("New", _first(self.new, "See hvgui health.")),
-            Section("Gone", _first(self.gone, "")),
+            Section("Who was down", [] if is_quiet else _first(self.incidents, "See hvgui incidents.")),
             Section("Patch night", [self.patch_night] if self.patch_night else []),
-            Section("Who was down", _first(self.incidents, "See hvgui incidents.")),
-            Section("If a node fails", [self.node_failure] if self.node_failure else []),
-            Section("Volumes", _first(self.volumes, "", max(trouble_count, _MAX_CALM_VOLUMES))),
             Section("Still open" if self.new or self.gone else "Open", _first(self.remaining, "See hvgui health.")),
+            Section("Gone", _first(self.gone, "")),
+            Section("Changed", self.changes),
+            Section("If a node fails", _not_good(node_failure)),
+            Section("Volumes", _first(_not_good(self.volumes), "")),
+            Section("All right", all_right),
         )
         return [section for section in sections if section.lines]
 
+    def _healthy_volumes(self) -> list[ReportLine]:
+        """Return one line for all volumes without trouble, which names the one that runs out first."""
+        healthy = _good(self.volumes)
+        if len(healthy) <= 1:
+            return healthy
+        first = healthy[0]
+        noun = "volume" if self.node_failure else "drive"
+        if len(healthy) < len(self.volumes):
+            noun = f"other {noun}"
+        text = f"{count_of(len(healthy), noun)} have room."
+        return [ReportLine(text, Rating.GOOD, detail=f"The tightest is {first.sentence}")]
 
-def _first(lines: Sequence[ReportLine], advice: str, count: int = _MAX_LINES_OF_A_SECTION) -> Sequence[ReportLine]:
+
+def _good(lines: Sequence[ReportLine]) -> list[ReportLine]:
+    return [line for line in lines if line.rating is Rating.GOOD]
+
+
+def _not_good(lines: Sequence[ReportLine]) -> list[ReportLine]:
+    return [line for line in lines if line.rating is not Rating.GOOD]
+
+
+def _first(lines: Sequence[ReportLine], advice: str) -> Sequence[ReportLine]:
+    count = _MAX_LINES_OF_A_SECTION
     if len(lines) <= count + 1:
         return lines
     return [*lines[:count], ReportLine(f"There are {len(lines) - count:,} more.", Rating.UNKNOWN, detail=advice)]
@@ -99,7 +125,7 @@ def daily_html(report: DailyReport) -> str:
 
 def for_programs(report: DailyReport) -> dict[str, object]:
     """Return the keys that `hvgui report --help` lists."""
-    lists = ("new", "gone", "incidents", "volumes", "remaining")
+    lists = ("new", "gone", "incidents", "changes", "volumes", "remaining")
     return {
         "cluster": report.cluster,
         "answer": report.answer,

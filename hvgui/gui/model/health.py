@@ -24,6 +24,7 @@ from hvgui.requests.health.report import HealthFinding, HealthReport
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.real_cluster.following.new_marks import NewMarks
 
 _SOON_MS = 100
 _AFTER_CHANGE_MS = 1_500
@@ -63,6 +64,7 @@ class HealthMonitor(QObject):
         self._bridge, self._depth = bridge, Depth.NONE
         self._gives_way = False
         self._first: HealthReport | None = None
+        self._new_marks: NewMarks | None = None
         self._looked_at = self._pause_ms = self._checked_at = self._check_ms = 0.0
         self._look = LiveQuery("look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS)
         self._look.outdated.connect(self._outdate_report)
@@ -168,9 +170,30 @@ class HealthMonitor(QObject):
         report = first
         if before is not None and self.report is not None:
             report = renewed(self.report, before, first, risks)
-        self.report = replace(report, is_complete=self._check.is_current)
+        self._note_news(first)
+        self.report = self._marked(replace(report, is_complete=self._check.is_current))
         self.changed.emit()
         self.looked.emit(first)
+
+    def _note_news(self, first: HealthReport) -> None:
+        """A lab's report comes with its marks New. A followed cluster gets them from one look to the next."""
+        bridge = self._bridge
+        status = bridge.following
+        if status is None or status.is_replay or bridge.is_in_past:
+            return
+        # These are only loaded for a followed cluster.
+        from hvgui.real_cluster.following.new_marks import NewMarks  # noqa: PLC0415
+        from hvgui.real_cluster.following.session import FollowedSession  # noqa: PLC0415
+
+        if isinstance(bridge.session, FollowedSession):
+            self._new_marks = self._new_marks or NewMarks(status.recording)
+            now_ms = bridge.session.present.window_clock.in_ms(bridge.time_ns)
+            self._new_marks.note_look(bridge.cluster, first, now_ms)
+
+    def _marked(self, report: HealthReport) -> HealthReport:
+        if self._new_marks is None or self._bridge.is_in_past:
+            return report
+        return self._new_marks.marked(report)
 
     # The complete check
 
@@ -195,7 +218,7 @@ class HealthMonitor(QObject):
         return self._bridge.session.check_health()
 
     def _show_check(self, report: HealthReport) -> None:
-        self.report, self.error = report, ""
+        self.report, self.error = self._marked(report), ""
         self._check_ms = 1000 * (time.monotonic() - self._checked_at)
         self.changed.emit()
 

@@ -1,6 +1,7 @@
 """Builds the daily report from the answers of Health and What happened. It has no judge of its own.
 
 - `morning`: what one reading says, whoever is told.
-- `told`: what each *reader* has been told. That's an address, or the terminal.
-- `news`: compares the two, and gives the report. `night` does so for incidents, and `volumes` lists the space.
+- `told`: the file that keeps what each *reader* has been told. That's an address, or the terminal.
+- `news`: asks `lab/attention` what is news, and writes the report. `night` does so for incidents, `first_line` sums it
+  up, `changes` lists what people have changed, and `volumes` the space.
 """

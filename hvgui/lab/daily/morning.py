@@ -15,10 +15,12 @@ from hvgui.engine.new_world import new_world
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
+from hvgui.lab.daily.changes import all_changes
 from hvgui.lab.daily.night import in_ms
 from hvgui.lab.daily.patch_night import LastPatchNight, last_patch_night
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import Progress, check_health
+from hvgui.lab.health.recorded_changes import RecordedChange
 from hvgui.lab.importing.watched_past import with_watched_past
 from hvgui.lab.incidents.imported_logs import logged_account
 from hvgui.lab.incidents.log_faults.faults import faults_in
@@ -38,6 +40,8 @@ class Morning(NamedTuple):
     logged_kinds: frozenset[str]
     """The kinds of the findings that come from the incidents of the last week."""
     patch_night: LastPatchNight | None = None
+    changes: tuple[RecordedChange, ...] = ()
+    """All that its recording has, with moments in Unix time."""
 
 
 class UnreadMorning(NamedTuple):
@@ -58,12 +62,15 @@ def morning_of(named: str, on_progress: Progress, risks: LabRisks | None = None)
     if not has_read_a_node(cluster):
         return UnreadMorning(cluster.name, NO_NODE_ANSWERED)
     patch_night = None
+    changes: tuple[RecordedChange, ...] = ()
     if kind_of(Path(named)) is FileKind.RECORDING:
         patch_night = last_patch_night(Path(named))
+        changes = all_changes(Path(named))
         history = recorded_incidents(Path(named))
     else:
         history = incidents_of_lab(cluster, logged_account(cluster) or WhatHappened(began_ns=0, ended_ns=0))
-    return Morning(cluster, check_health(world, on_progress), history, _logged_kinds(cluster, history), patch_night)
+    health = check_health(world, on_progress)
+    return Morning(cluster, health, history, _logged_kinds(cluster, history), patch_night, changes)
 
 
 def has_read_a_node(cluster: Cluster) -> bool:

@@ -1,7 +1,9 @@
 """Who was down since a reader's last report. A time that no poll and no log covers is never called quiet."""
 
-from collections.abc import Iterator, Sequence
+import textwrap
+from collections.abc import Sequence
 from datetime import UTC, datetime
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -10,66 +12,86 @@ from hvgui.cluster.results.evidence_text import blind_spot_sentences, quiet_rati
 from hvgui.cluster.results.incident import BlindSpotKind, IncidentAccount, IncidentKind, VmRecovery, WhatHappened
 from hvgui.cluster.results.incident_series import series_of
 from hvgui.cluster.results.incident_text import cause_text, doubt_text, incident_rating, incident_sentence
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS
 from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.exchange.reports.daily_report import ReportLine
+from hvgui.lab.attention.news import News
+from hvgui.lab.attention.told import Told, ToldIncident, last_failure_ns
 from hvgui.lab.batch.dated_incidents import DatedIncidents
-from hvgui.lab.daily.told import Told, ToldIncident
+from hvgui.lab.daily.first_line import Headline
+from hvgui.lab.daily.told import error_event
 
 _MAX_NAMED_VMS = 8
 _MAX_BLIND_SPOTS = 3
+_MAX_QUOTE_CHARACTERS = 160
 
 
 class Night(NamedTuple):
-    """The incidents of a report."""
+    """What has happened since a reader's last report. The first covers a day."""
 
+    history: DatedIncidents
+    first_ns: int
     since_ns: int
-    clause: str
-    """The end of the report's answer, such as `no VM was down`."""
-    lines: tuple[ReportLine, ...]
-    told: Told
-    """What the reader knows once the report has arrived."""
+    incidents: list[IncidentAccount]
+    """Also those of the week before, which a node that didn't answer may only have delivered now."""
+    period: WhatHappened
+
+    @property
+    def described(self) -> list[ToldIncident]:
+        """Return the incidents for `news_for`."""
+        convert = partial(in_ms, self.history)
+        return [ToldIncident.of(incident, convert, self.history.happened.ended_ns) for incident in self.incidents]
+
+    @property
+    def events(self) -> set[str]:
+        """Return the keys of the errors that belong to no incident, and of a gap in the logs."""
+        events = {error_event(line.event_number) for line in self.period.unplaced}
+        if self.period.blind_spots:
+            events.add(self._gap_event)
+        return events
+
+    @property
+    def _gap_event(self) -> str:
+        return f"gap until {in_ms(self.history, self.period.ended_ns)}"
+
+    def tell(self, news: News) -> tuple[Headline, tuple[ReportLine, ...]]:
+        """Return who was down, in a few words and in full."""
+        history = self.history
+        period = self.period
+        new_keys = {told.key for told in news.incidents}
+        ended_keys = {told.key for told in news.ended_incidents}
+        new = [incident for incident in self.incidents if incident.key in new_keys]
+        continued = [
+            incident
+            for incident in self.incidents
+            if incident.key not in new_keys
+            if incident.ended_ns is None or incident.ended_ns > self.since_ns or incident.key in ended_keys
+        ]
+        lines = _new_lines(history, new)
+        lines += (_continued_line(history, incident, is_new=incident.key in ended_keys) for incident in continued)
+        if period.blind_spots:
+            lines.append(_gap_line(history, period, is_new=self._gap_event in news.events))
+        if period.unplaced:
+            is_new = any(error_event(line.event_number) in news.events for line in period.unplaced)
+            lines.append(_errors_line(period, is_new=is_new))
+        if not lines:
+            lines.append(ReportLine(quiet_sentence(period, history.clock.dated), quiet_rating(period)))
+        return _headline(new, continued, period), tuple(lines)
 
 
 def night_of(history: DatedIncidents, told: Told, down_nodes: frozenset[str]) -> Night:
-    """Return what a reader doesn't know yet, and what has gone on since the last report. The first covers a day.
-
-    `down_nodes`: those that the cluster calls down at the end.
-    """
+    """Return the time since a reader's last report. `down_nodes`: those that the cluster calls down at the end."""
     happened = history.happened
-    now_ns = happened.ended_ns
-    first_ns = _in_ns(history, told.first_ms, now_ns - DAY_NS)
+    first_ns = _in_ns(history, told.first_ms, happened.ended_ns - DAY_NS)
     since_ns = _in_ns(history, told.until_ms, first_ns)
     # A node that didn't answer has the logs of earlier nights. They reach back a week.
     earliest_ns = max(first_ns, since_ns - WEEK_NS)
     incidents = [found for found in happened.incidents if _is_of_downtime(found) and found.reaches(earliest_ns)]
-    described = [ToldIncident.of(found, lambda time_ns: in_ms(history, time_ns), now_ns) for found in incidents]
-    new = []
-    continued = []
-    for incident, description in zip(incidents, described, strict=True):
-        if not description.is_among(told.incidents):
-            new.append(incident)
-        elif incident.ended_ns is None or incident.ended_ns > since_ns:
-            continued.append(incident)
-
     # A node that has stayed down had no VMs. Had it joined meanwhile, the other nodes would have logged that.
-    stayed_down = (down_nodes & told.down_nodes).difference(*(incident.nodes for incident in new))
-    period = _period(happened, since_ns, stayed_down)
-    event_numbers = frozenset(line.event_number for line in period.unplaced)
-    lines = [*_new_lines(history, new), *(_continued_line(history, incident) for incident in continued)]
-    lines += _doubt_lines(history, period, has_new_errors=not event_numbers <= told.event_numbers)
-    if not lines:
-        lines.append(ReportLine(quiet_sentence(period, history.clock.dated), quiet_rating(period)))
-    now_told = replace(
-        told,
-        first_ms=in_ms(history, first_ns),
-        until_ms=in_ms(history, now_ns),
-        incidents=tuple(described),
-        event_numbers=event_numbers,
-        down_nodes=down_nodes,
-    )
-    return Night(since_ns, _clause(new, continued, period), tuple(lines), now_told)
+    failed_again = (incident.nodes for incident in incidents if last_failure_ns(incident) > since_ns)
+    stayed_down = (down_nodes & told.down_nodes).difference(*failed_again)
+    return Night(history, first_ns, since_ns, incidents, _period(happened, since_ns, stayed_down))
 
 
 def in_ms(history: DatedIncidents, time_ns: int) -> int:
@@ -116,36 +138,44 @@ def _new_lines(history: DatedIncidents, incidents: Sequence[IncidentAccount]) ->
     return sorted(lines, key=lambda line: -line.rating.rank)
 
 
-def _continued_line(history: DatedIncidents, incident: IncidentAccount) -> ReportLine:
+def _continued_line(history: DatedIncidents, incident: IncidentAccount, *, is_new: bool) -> ReportLine:
     text = incident_sentence(incident, history.clock.dated)
     if incident.ended_ns is None:
         return ReportLine(text, incident_rating(incident), "Not over")
-    return ReportLine(text, Rating.UNKNOWN, "Over now", is_new=incident.is_failure)
+    return ReportLine(text, Rating.UNKNOWN, "Over now", is_new=is_new and incident.is_failure)
 
 
-def _doubt_lines(history: DatedIncidents, period: WhatHappened, *, has_new_errors: bool) -> Iterator[ReportLine]:
-    if sentences := blind_spot_sentences(period.blind_spots, history.clock.dated):
-        if len(sentences) > _MAX_BLIND_SPOTS + 1:
-            sentences[_MAX_BLIND_SPOTS:] = [f"There are {len(sentences) - _MAX_BLIND_SPOTS:,} more such gaps."]
-        yield ReportLine("An outage may be missing.", Rating.UNKNOWN, detail=" ".join(sentences), is_new=True)
-    if period.unplaced:
-        text = f"Windows logged {unplaced_title(period.unplaced)}."
-        yield ReportLine(text, Rating.WARNING, detail="See hvgui incidents.", is_new=has_new_errors)
+def _gap_line(history: DatedIncidents, period: WhatHappened, *, is_new: bool) -> ReportLine:
+    sentences = blind_spot_sentences(period.blind_spots, history.clock.dated)
+    if len(sentences) > _MAX_BLIND_SPOTS + 1:
+        sentences[_MAX_BLIND_SPOTS:] = [f"There are {len(sentences) - _MAX_BLIND_SPOTS:,} more such gaps."]
+    return ReportLine("An outage may be missing.", Rating.UNKNOWN, detail=" ".join(sentences), is_new=is_new)
 
 
-def _clause(new: Sequence[IncidentAccount], continued: Sequence[IncidentAccount], period: WhatHappened) -> str:
+def _errors_line(period: WhatHappened, *, is_new: bool) -> ReportLine:
+    """Quote the latest one, so that the reader can tell whether it matters."""
+    latest = max(period.unplaced, key=lambda line: line.last_ns)
+    where = f" on {list_names(latest.logged_on)}" if latest.logged_on else ""
+    quote = textwrap.shorten(latest.sentence, _MAX_QUOTE_CHARACTERS, placeholder="...")
+    text = f"Windows logged {unplaced_title(period.unplaced)}."
+    detail = f'The latest is event {latest.event_number}{where}: "{quote}" See hvgui incidents.'
+    return ReportLine(text, Rating.WARNING, detail=detail, is_new=is_new)
+
+
+def _headline(new: Sequence[IncidentAccount], continued: Sequence[IncidentAccount], period: WhatHappened) -> Headline:
     is_all_read = bool(period.sources) and not period.blind_spots
     if downtime := _downtime_clause(new, continued, period.began_ns, is_all_read=is_all_read):
-        return downtime
+        failures = (incident for incident in (*new, *continued) if not incident.has_vm_stops)
+        return Headline(downtime, worst_rating(Rating.WARNING, *map(incident_rating, failures)))
     if not is_all_read or any(incident.vms and not incident.has_vm_stops for incident in new):
-        return "it isn't known whether a VM was down"
+        return Headline("it isn't known whether a VM was down", Rating.UNKNOWN)
     if period.unplaced:
-        return "Windows logged errors or warnings"
+        return Headline("Windows logged errors or warnings", Rating.WARNING)
     if problems := [found for found in new if found.kind is IncidentKind.PROBLEM]:
-        return f"{count_of(len(problems), 'problem')} that stopped no VM"
+        return Headline(f"{count_of(len(problems), 'problem')} that stopped no VM", Rating.WARNING)
     if any(incident.has_vm_stops for incident in (*new, *continued)):
-        return "no VM failed"
-    return "no VM was down"
+        return Headline("no VM failed", Rating.GOOD)
+    return Headline("no VM was down", Rating.GOOD)
 
 
 def _downtime_clause(

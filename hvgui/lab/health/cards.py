@@ -122,12 +122,14 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     overall = evidence.node_failure
     verdicts = evidence.node_verdicts
     if not verdicts:
-        return _on_node(overall.rating, overall.answer)
+        return _on_node(overall.rating, overall.answer, sentence=overall.sentence)
     (node,) = overall.worst.nodes
     rating = overall.rating
+    sentence = overall.sentence
     detail = f"{overall.harmless:,} of {count_of(overall.judged, 'node')} can fail safely"
     if overall.value is VerdictValue.YES:
         detail = "Any one node can fail safely"  # `3 of 3` would read as all at once.
+        sentence = f"{overall.title}."
     if overall.value is VerdictValue.UNKNOWN:
         reason = verdicts[node].reasons[0]
         detail = capitalized(reason_clause(evidence.cluster, reason))
@@ -137,16 +139,19 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
         elif reason.code is ReasonCode.UNSETTLED:
             detail = "VMs are waiting for a node"
     elif verdicts[node].has_only_known_fault:
-        detail = "Fix the faults first"
+        detail = verdicts[node].reasons[0].name
+        failing = evidence.cluster.nodes[node].name
+        sentence = f"If {failing} fails, there is room for its VMs, but this may keep one from starting: {detail}."
     elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
             length = about(seconds).replace("about ", "≈ ")  # A card has room for some 30 characters.
             detail = with_boot_mark(f"Down {length}")
+            sentence += f" Its VMs would be down for {about(seconds)}, with an estimated time for booting."
     elif overall.value is VerdictValue.NO and verdicts[node].offline:
         # The answer only names clustered VMs.
         detail += _unclustered_clause(evidence)
-    return _on_node(rating, overall.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
+    return _on_node(rating, overall.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)), sentence=sentence)
 
 
 def _unclustered_clause(evidence: HealthEvidence) -> str:

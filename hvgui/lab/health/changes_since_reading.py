@@ -4,12 +4,18 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from hvgui.cluster.records.past_readings import Reading, Readings
+from msgspec.structs import asdict, replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.past_readings import FoundObject, Reading, ReadingDetails, Readings
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.names import count_of
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since
+from hvgui.lab.attention.by_object import entries_of
+from hvgui.lab.attention.news import Look, News, Present, news_for
+from hvgui.lab.attention.told import OF_REPORTS, Told, ToldFinding
 from hvgui.lab.health.only_in_lab import NOT_READ
 from hvgui.requests.health.report import HealthFinding, HealthSince, SinceLine
 
@@ -24,8 +30,14 @@ class ChangesAndNewFindings(NamedTuple):
     new_keys: frozenset[str] = frozenset()
 
 
-def as_stored(findings: Sequence[HealthFinding]) -> tuple[tuple[str, str, str], ...]:
-    """Return what a reading keeps of its findings."""
+def with_findings(details: ReadingDetails, cluster: Cluster, findings: Sequence[HealthFinding]) -> ReadingDetails:
+    """Return the details of a reading with what it keeps of its findings."""
+    entries = entries_of(cluster, findings)
+    objects = tuple(FoundObject(one.key, one.cause, one.object_id, one.name, one.days_left) for one in entries)
+    return replace(details, health=_as_stored(findings), health_objects=objects)
+
+
+def _as_stored(findings: Sequence[HealthFinding]) -> tuple[tuple[str, str, str], ...]:
     return tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
 
 
@@ -43,21 +55,18 @@ def compare_readings(
         return ChangesAndNewFindings()
     try:
         changes = changes_since(earlier, later)
-        before = earlier.details().health
-        now = later.details().health
+        before = earlier.details()
+        now = later.details()
     except ValueError:
         return ChangesAndNewFindings()  # The window of the readings says that one is damaged.
-    if now is None and later == readings.own:
-        now = as_stored(findings)
+    if now.health is None and later == readings.own:
+        now = replace(now, health=_as_stored(findings), health_objects=None)
     new = {}
-    resolved = {}
-    if before is not None and now is not None:
-        old_keys = {key for key, _, _ in before}
-        keys = {key for key, _, _ in now}
-        new = {key: (severity, title) for key, severity, title in now if key not in old_keys}
-        # A reading that lacks facts also lacks the findings about them, although nobody has fixed those.
-        if not any(key.partition(":")[0] == NOT_READ for key in new):
-            resolved = {key: title for key, _, title in before if key not in keys}
+    resolved = []
+    if before.health is not None and now.health is not None:
+        news = _news_between(before, now)
+        new = {key: (severity, title) for key, severity, title in now.health if key in news.findings}
+        resolved = [ending.text for ending in news.endings]
         lines = [_findings_line(new, len(resolved))]
     else:
         lines = [SinceLine("findings", "Findings can't be compared")]
@@ -68,10 +77,37 @@ def compare_readings(
     if earlier.date:
         title = f"Since {format_date(earlier.date.date())}"
     titles = tuple(title for _, title in new.values())
-    since = HealthSince(
-        earlier.collected, title, tuple(lines), titles, tuple(resolved.values()), tuple(map(str, changes))
-    )
+    since = HealthSince(earlier.collected, title, tuple(lines), titles, tuple(resolved), tuple(map(str, changes)))
     return ChangesAndNewFindings(since, frozenset(new))
+
+
+def _news_between(before: ReadingDetails, now: ReadingDetails) -> News:
+    """Return what is news in a reading for a reader who knows an earlier one."""
+    found = _entries(now) or [replace(entry, key=key, cause=key) for key, entry in _by_key(now).items()]
+    known = _by_key(before)
+    if before.health_objects is not None and now.health_objects is not None:
+        known = {entry.identity: entry for entry in _entries(before)}
+    # A reading that lacks facts also lacks the findings about them, although nobody has fixed those.
+    gaps = (entry for entry in found if entry.key.partition(":")[0] == NOT_READ)
+    has_same_facts = all(gap.identity in known or gap.key in known for gap in gaps)
+    look = Look(found, was_checked=lambda _: has_same_facts)
+    return news_for(OF_REPORTS, Told(findings=known), Present(0, look=look))
+
+
+def _by_key(details: ReadingDetails) -> dict[str, ToldFinding]:
+    """A severity that this version doesn't know counts as the least."""
+    severities = {severity.value: severity for severity in HealthSeverity}
+    return {
+        key: ToldFinding(severities.get(severity, HealthSeverity.INFO), title)
+        for key, severity, title in details.health or ()
+    }
+
+
+def _entries(details: ReadingDetails) -> list[ToldFinding]:
+    by_key = _by_key(details)
+    return [
+        replace(by_key[found.key], **asdict(found)) for found in details.health_objects or () if found.key in by_key
+    ]
 
 
 def _findings_line(new: Mapping[str, tuple[str, str]], gone_count: int) -> SinceLine:

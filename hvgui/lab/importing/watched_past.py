@@ -129,7 +129,8 @@ def without_import_snapshot(record: ClusterRecord) -> ClusterRecord:
     A lab uses those to point out problems that are only fixed in the lab. Here, they are fixed on the real cluster.
     """
     by_date = tuple(
-        replace(reading, packed=replace(reading.details(), health=None).packed()) for reading in record.readings.by_date
+        replace(reading, packed=replace(reading.details(), health=None, health_objects=None).packed())
+        for reading in record.readings.by_date
     )
     return replace(record, readings=replace(record.readings, by_date=by_date, as_read=ClusterAsRead()))
 

@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.exchange.delivery.message import Message
-from hvgui.lab.daily.told import ToldIncident, load_kept, save_kept
-from hvgui.real_cluster.following.troubles import OpenTroubles
+from hvgui.lab.daily.told import load_kept, save_kept
+from hvgui.real_cluster.following.alert_watch import Alerted
+from hvgui.real_cluster.following.alerted_in_0_16 import EarlierAlerted
 
 if TYPE_CHECKING:
     from hvgui.exchange.delivery.recipients import Recipient
@@ -19,21 +20,12 @@ _MAX_WAITING = 50
 """An address that is down for weeks gets only so many of the newest alerts."""
 
 
-class Alerted(msgspec.Struct):
-    """What a restart has to know, so that it repeats no alert and misses none."""
-
-    since_ms: int | None = None
-    """When alerts began. None: the cluster has never been read."""
-    outages: list[ToldIncident] = []
-    critical_keys: frozenset[str] | None = None
-    """The critical findings that are no news. None: Health hasn't looked yet."""
-    troubles: OpenTroubles = msgspec.field(default_factory=OpenTroubles)
-
-
-class _Kept(msgspec.Struct):
-    alerted: Alerted = msgspec.field(default_factory=Alerted)
+class _Kept(msgspec.Struct, omit_defaults=True):
+    known: Alerted = Alerted()
     waiting: dict[str, list[Message]] = {}
     """By the key of each address."""
+    alerted: EarlierAlerted | None = None
+    """What hvgui 0.16 has kept in place of `known`."""
 
 
 class AlertOutbox:
@@ -44,7 +36,8 @@ class AlertOutbox:
         self._recipients = recipients
         self._on_trouble = on_trouble
         kept = load_kept(path, _Kept) or _Kept()
-        self._kept = _Kept(kept.alerted, {one.key: kept.waiting.get(one.key, []) for one in recipients})
+        known = kept.known if kept.alerted is None else Alerted(kept.alerted.as_told())
+        self._kept = _Kept(known, {one.key: kept.waiting.get(one.key, []) for one in recipients})
         self._lock = threading.Lock()
         self._wake = threading.Event()
         self._is_closing = False
@@ -52,9 +45,9 @@ class AlertOutbox:
         self._thread = threading.Thread(target=self._run, name="hvgui-alerts", daemon=True)
 
     def alerted(self) -> Alerted:
-        """Return a copy of what was told so far."""
+        """Return what was told so far."""
         with self._lock:
-            return _copy_of(self._kept.alerted)
+            return self._kept.known
 
     @property
     def has_waiting(self) -> bool:
@@ -64,9 +57,9 @@ class AlertOutbox:
     def post(self, messages: Sequence[Message], alerted: Alerted) -> None:
         """Store alerts together with what they tell, so that a kill can't lose one. They are sent afterward."""
         with self._lock:
-            if not messages and alerted == self._kept.alerted:
+            if not messages and alerted == self._kept.known:
                 return
-            self._kept.alerted = _copy_of(alerted)
+            self._kept.known = alerted
             for waiting in self._kept.waiting.values():
                 waiting.extend(messages)
                 del waiting[:-_MAX_WAITING]
@@ -113,7 +106,3 @@ class AlertOutbox:
     def _save(self) -> None:
         if why := save_kept(self._path, self._kept):
             self._on_trouble(why)
-
-
-def _copy_of(alerted: Alerted) -> Alerted:
-    return msgspec.json.decode(msgspec.json.encode(alerted), type=Alerted)

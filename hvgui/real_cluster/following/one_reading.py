@@ -21,9 +21,10 @@ from hvgui.exchange.recording.samples import HOUR_MS
 from hvgui.exchange.recording.source import ReadingOrigin, ReadingSource
 from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS, StateChanges
 from hvgui.exchange.reports.daily_report import DailyReport
+from hvgui.lab.attention.told import Told
 from hvgui.lab.daily.morning import NO_NODE_ANSWERED, Morning, UnreadMorning, morning_of
 from hvgui.lab.daily.news import telling_of
-from hvgui.lab.daily.told import TERMINAL, Told, load_readers
+from hvgui.lab.daily.told import TERMINAL, load_readers
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 

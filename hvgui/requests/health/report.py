@@ -167,6 +167,8 @@ class HealthCard(msgspec.Struct, frozen=True):
     """The worst case, to show in What if."""
     to_enter: Topic | None = None
     """The fact that the user can enter to get an answer."""
+    sentence: str = ""
+    """On the card of a node's failure: the whole answer, for a reader who doesn't see the question."""
 
 
 class SinceLine(msgspec.Struct, frozen=True, gc=False):

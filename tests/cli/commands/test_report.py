@@ -27,7 +27,7 @@ from tests.harness.real_cluster.mornings import NO_ANSWER, LoggedSource, Morning
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer
 from tests.harness.real_cluster.scripted_cluster import AsSteppedSource, ScriptedCluster
 
-QUIET = "PRACTICE: no new findings, and no VM was down"
+QUIET = "PRACTICE: Nothing is new, and no VM was down"
 PHONE_LINES, PHONE_COLUMNS = 30, 45
 
 
@@ -74,15 +74,18 @@ def test_thirty_mornings_tell_each_event_once(tmp_path: Path, monkeypatch, capsy
                 mailed[day] = mail.subjects[-1]
 
     assert list(mailed) == [1, 5, 12, 13, 20, 21], mailed
-    assert mailed[5].endswith(f"and {down_count} VMs were down")
-    assert mailed[12].endswith("it isn't known whether a VM was down")
-    assert mailed[13].endswith("gone, and no VM was down")
+    assert mailed[5] == f"PRACTICE: {down_count} VMs were down. HV02 stopped unexpectedly recently"
+    assert mailed[12] == "PRACTICE: HV04 doesn't answer. It isn't known whether a VM was down"
+    assert mailed[13] == "PRACTICE: No longer found: HV04 doesn't answer. No VM was down"
     assert mailed[20] == "PRACTICE couldn't be read"
-    assert mailed[21].endswith(f"and {late_count} VMs were down")
+    assert mailed[21].startswith(f"PRACTICE: {late_count} VMs were down")
     for node, day in (("HV02", 5), ("HV03", 21)):
         assert [told for told, report in reports.items() if node in str(report["incidents"])] == [day]
-    aged_out = "PRACTICE: 1 finding gone, and no VM was down"  # Health warns of a crash for a week.
-    assert {report["answer"] for day, report in reports.items() if day not in mailed} == {QUIET, aged_out}
+    # Health warns of a crash for a week.
+    crashes = {
+        f"PRACTICE: Nothing is new. Still open: {node} stopped unexpectedly recently" for node in ("HV02", "HV03")
+    }
+    assert {report["answer"] for day, report in reports.items() if day not in mailed} == {QUIET, *crashes}
     # From 36 % to the critical 97 %, at 0.2 % a day
     (volume,) = (volume for volume in reports[30]["volumes"] if volume["key"] == "Volume1")
     assert volume["days_left"] == pytest.approx(305, rel=0.05)
@@ -134,7 +137,7 @@ def test_night_without_logs_is_not_quiet(mornings: Mornings, monkeypatch: pytest
     monkeypatch.setattr(LoggedSource, "has_logs", False)
     monkeypatch.setattr("hvgui.real_cluster.following.one_reading._LOGS_PATIENCE_MS", -1)
     report = mornings.report()
-    assert report["answer"].endswith("it isn't known whether a VM was down")
+    assert "It isn't known whether a VM was down" in report["answer"]
     assert report["has_news"]
     assert report["rating"] != "good"
 
@@ -152,7 +155,7 @@ def test_node_that_stays_down_is_new_once_and_so_is_its_return(mornings: Morning
         told.append(mornings.report())
     assert ["HV01" in str(report["incidents"]) for report in told] == [True, False, False, False]
     assert [report["has_news"] for report in told] == [True, False, True, False]
-    assert told[1]["answer"] == "PRACTICE: no new findings, 1 critical finding still open, and no VM was down"
+    assert told[1]["answer"] == "PRACTICE: Nothing is new. Still open: HV01 is down"
     assert [line["text"] for line in told[2]["gone"]] == ["HV01 is down."]
 
 
@@ -161,10 +164,10 @@ def test_finding_is_new_once_and_only_fails_with_strict(mornings: Mornings, tmp_
     mornings.report()
     mornings.next_morning()
     fill(mornings, "Volume1", 0.99)
-    assert mornings.report()["answer"] == "PRACTICE: 1 new critical finding, and no VM was down"
+    assert mornings.report()["answer"] == "PRACTICE: Volume1 is 99 % full. Still open: Volume4 is 86 % full"
     mornings.next_morning()
     report = mornings.report("--strict", code=1)
-    assert report["answer"] == "PRACTICE: no new findings, 1 critical finding still open, and no VM was down"
+    assert report["answer"] == "PRACTICE: Nothing is new. Still open: Volume1 is 99 % full"
     assert mornings.run("--only-news") == (0, "")
 
     lab = Lab.load(mornings.recording)
@@ -172,7 +175,8 @@ def test_finding_is_new_once_and_only_fails_with_strict(mornings: Mornings, tmp_
     lab.accept_risk(report["remaining"][0]["key"])
     lab.save(tmp_path / "office.hvlab")
     mornings.next_morning()
-    assert mornings.report("--strict", "--risks", tmp_path / "office.hvlab")["answer"] == QUIET
+    report = mornings.report("--strict", "--risks", tmp_path / "office.hvlab")
+    assert report["answer"] == "PRACTICE: Nothing is new. Still open: Volume4 is 86 % full"
     Lab.new(nodes=2, vms=1).save(tmp_path / "other.hvlab")
     assert mornings.run("--risks", tmp_path / "other.hvlab") == (2, "")
 
@@ -212,7 +216,7 @@ def test_report_uses_a_follower_until_its_polls_stop(mornings: Mornings) -> None
         assert mornings.sources[-1].full_readings == 0
         mornings.next_morning()
         fill(mornings, "Volume1", 0.99)
-        assert "1 new critical finding" in mornings.report()["answer"]
+        assert "PRACTICE: Volume1 is 99 % full" in mornings.report()["answer"]
         assert mornings.sources[-1].full_readings == 1
         mornings.simulated.is_connected = False
         followed.read(5)
@@ -310,7 +314,7 @@ def test_host_has_drives_and_no_question_on_nodes(tmp_path: Path, capsys: pytest
 def test_old_inventory_says_its_date_in_the_answer(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["report", "inherited-cluster", "--strict"]) == 1
     text = capsys.readouterr().out
-    assert text.startswith("LARK-CL1 as it was at 10:35 on 20 Oct 2026: 3 critical findings")
+    assert text.startswith("LARK-CL1 as it was at 10:35 on 20 Oct 2026: Files is 96 % full. ")
     assert "Critical: PAYROLL has an ISO from a local disk. It stays offline if" in text
     assert "Cluster A is slow for storage" in text
 

@@ -1,82 +1,26 @@
-"""What the window decides by itself on a followed cluster: notifications, typed moments, gaps and texts."""
+"""What the window decides by itself on a followed cluster: typed moments, gaps and texts."""
 
 import ast
 import json
 from datetime import date
 from pathlib import Path
 from string import Formatter
-from types import SimpleNamespace
 
 import numpy as np
 import pytest
 
 import hvgui.gui
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.results.incident import (
-    IncidentAccount,
-    IncidentKind,
-    IncidentPart,
-    IncidentPartKind,
-    SpanState,
-    StateSpan,
-    VmOutage,
-    VmRecovery,
-)
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.measurements.ring_buffers import gap_moments
 from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS
 from hvgui.gui.model.host_texts import HOST_TEXTS
 from hvgui.gui.shell.following.time_controls import past_moment
-from hvgui.real_cluster.following.notification_filter import NotificationFilter
 
 _CALENDAR = Calendar(date(2026, 1, 1))
 _NOW_NS = 360 * DAY_NS + 14 * 60 * MINUTE_NS
 """Sunday, 27 December, 14:00."""
-
-
-def _outage(minute: int, *nodes: int, vms: int = 0) -> IncidentAccount:
-    spans = (StateSpan(SpanState.DOWN, minute * MINUTE_NS, None),)
-    return IncidentAccount(
-        key=str(minute),
-        kind=IncidentKind.OUTAGE,
-        began_ns=minute * MINUTE_NS,
-        ended_ns=None,
-        parts=tuple(
-            IncidentPart(kind=IncidentPartKind.NODE, name=f"N{node}", node=node, spans=spans) for node in nodes
-        ),
-        vms=(VmOutage(name="VM", recovery=VmRecovery.WAITING, down_seconds=None, spans=spans, ran_on="N0"),) * vms,
-    )
-
-
-def _findings(*keys: str) -> list[SimpleNamespace]:
-    return [SimpleNamespace(key=key, title=key, objects=()) for key in keys]
-
-
-def test_node_with_its_vms_and_its_findings_is_one_notification() -> None:
-    news = NotificationFilter(5 * MINUTE_NS)
-    assert not news.new_findings(_findings("old"), 0)
-    assert not news.of_outages([_outage(1, 3)], 6 * MINUTE_NS), "A log tells what happened before the window opened."
-    assert news.of_outages([_outage(10, 0, vms=20)], 10 * MINUTE_NS) == [_outage(10, 0, vms=20)]
-    assert not news.of_outages([_outage(10, 0, vms=21)], 11 * MINUTE_NS)
-    assert not news.new_findings(_findings("old", "node"), 11 * MINUTE_NS)
-    assert news.of_outages([_outage(10, 0, 2)], 12 * MINUTE_NS), "A further node is news."
-    assert news.of_outages([_outage(10, 0, 2), _outage(21, vms=1)], 21 * MINUTE_NS) == [_outage(21, vms=1)]
-    assert news.of_outages([_outage(30, 0)], 30 * MINUTE_NS)
-
-
-@pytest.mark.parametrize(("node", "is_news"), [(0, False), (1, True)])
-def test_node_is_no_news_after_the_failure_of_its_own_vms(node: int, is_news: bool) -> None:
-    news = NotificationFilter()
-    assert news.of_outages([_outage(10, vms=2)], 10 * MINUTE_NS)
-    assert bool(news.of_outages([_outage(10, node, vms=2)], 11 * MINUTE_NS)) is is_news
-
-
-def test_finding_is_only_new_again_after_it_has_been_gone_for_long() -> None:
-    news = NotificationFilter()
-    looks = ((0, ()), (3, ("full",)), (6, ()), (9, ("full",)), (200, ("full",)), (203, ()), (300, ("full",)))
-    told = [minute for minute, keys in looks if news.new_findings(_findings(*keys), minute * MINUTE_NS)]
-    assert told == [3, 300]
 
 
 @pytest.mark.parametrize(

@@ -166,10 +166,13 @@ def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     given = first_look(Cluster(_record("december")), since=_record("november").readings.own)
     assert both.since is not None and both.since == given.since
     assert first_look(Cluster(_record("november"))).since is None
-    assert [finding.title for finding in both.findings if finding.is_new] == ["Drive 4 of HV02 has failed"]
+    assert [finding.title for finding in both.findings if finding.is_new] == [
+        "ERPSQL01 and BISQL01 only fail over at the cost of other VMs",  # In November, only ERPSQL01 did.
+        "Drive 4 of HV02 has failed",
+    ]
     assert "HV03 lacks the update KB5046615" in both.since.gone
     lines = [line.text for line in both.since.lines]
-    assert lines[:2] == ["1 new finding, 2 gone", "6 VMs added, 1 removed"]
+    assert lines[:2] == ["2 new findings, 2 gone", "6 VMs added, 1 removed"]
     assert lines.index("SQL02: 128 GB to 160 GB") < lines.index("CSV1 is 900 GB fuller")
     assert "fuller" in both.since.changes[-1]
 

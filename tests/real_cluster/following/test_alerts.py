@@ -16,6 +16,8 @@ from hvgui.real_cluster.following.alerts import Alerts
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.nodes.shutdown import ShutDownNode
 from tests.harness.real_cluster.mornings import LoggedSource, few_vms
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 
@@ -157,3 +159,51 @@ def test_alert_waits_for_its_server_across_a_restart(following: Following) -> No
     following.web.status = 200
     assert len(following.told_in(15)) == 1
     assert not following.outbox.has_waiting
+
+
+def with_pool() -> ClusterRecord:
+    """Return a cluster whose pool can't lose a further node."""
+    return Lab.new(nodes=3, vms=6, storage="direct").world.cluster.record()
+
+
+def drain_and_shut_down(following: Following, node: int = 0) -> list[str]:
+    following.simulated.apply(DrainNode(node))
+    told = following.told_in(150, every=30)
+    assert following.simulated.apply(ShutDownNode(node)).accepted
+    return told + following.told_in(420, every=30)
+
+
+@pytest.mark.parametrize("make", [few_vms, with_pool])
+def test_patch_run_of_somebody_else_is_no_alert(following: Following, make) -> None:
+    following.begin(make())
+    following.told_in(30)
+    for node in (0, 1):
+        assert drain_and_shut_down(following, node) == []
+        following.restart()
+        following.simulated.apply(PowerOnNode(node))
+        assert following.told_in(420, every=30) == []
+        assert following.simulated.apply(ResumeNode(node, failback=True)).accepted
+        assert following.told_in(1200, every=60) == []
+
+
+def test_node_that_stays_down_for_an_hour_is_an_alert(following: Following) -> None:
+    following.begin(few_vms())
+    following.told_in(30)
+    assert drain_and_shut_down(following) + following.told_in(2880, every=60) == []
+    assert following.told_in(720, every=60) == ["HV01 is down"]
+
+
+def test_second_node_ends_the_quiet_of_maintenance(following: Following) -> None:
+    following.begin(few_vms())
+    following.told_in(30)
+    drain_and_shut_down(following)
+    following.simulated.apply(CrashNode(2))
+    assert following.told_in(420, every=30) == ["HV03 dropped out of the cluster", "HV01 is down"]
+
+
+def test_volume_that_fills_during_an_outage_is_told(following: Following) -> None:
+    following.begin(few_vms())
+    following.told_in(30)
+    following.simulated.apply(CrashNode(2))
+    following.fill(0.99)
+    assert following.told_in(420, every=30) == ["HV03 dropped out of the cluster", "Volume1 is 99 % full"]

@@ -135,6 +135,7 @@ def test_silence_of_a_node_is_only_told_if_it_lasts_and_is_no_outage(qtbot, foll
     health.check_again()
     qtbot.waitUntil(lambda: not health.is_outdated)
     assert "not-read:nodes" in {finding.key for finding in health.report.open_findings}
+    assert {finding.key for finding in health.report.findings if finding.is_new} == {"not-read:nodes"}
     if fate == "crashes":
         followed.simulated.apply(CrashNode(2))
     elif fate == "answers":

@@ -31,7 +31,7 @@ def test_report_is_set_up_and_only_a_test_is_sent(qtbot: QtBot, follow: Follow) 
     recording = followed.session.following.recording
     path = addresses_path(recording)
     dialog = opened(qtbot, followed)
-    assert dialog.report.answer.startswith("PRACTICE: 1 warning")
+    assert dialog.report.answer.startswith("PRACTICE: Volume4 is 86 % full")
     assert "Volume4" in dialog.text.toPlainText()
     assert not any(button.isEnabled() for button in (dialog.save_button, dialog.test_button, dialog.copy_button))
 

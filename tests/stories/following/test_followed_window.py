@@ -3,7 +3,6 @@
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from types import SimpleNamespace
 
 import numpy as np
 import pytest
@@ -37,11 +36,12 @@ from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.lab.running.session import Session
-from hvgui.real_cluster.following.notification_filter import NotificationFilter
+from hvgui.real_cluster.following.alert_watch import AlertWatch
 from hvgui.real_cluster.powershell.connection_troubles import refusal_of
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import PracticeSender
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from tests.harness.real_cluster.followed_window import FollowedWindow
@@ -89,7 +89,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     qtbot: QtBot, follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Health looks on its own thread, so whether it sees the silence is a matter of chance.
-    monkeypatch.setattr(NotificationFilter, "new_findings", lambda *_: [])
+    monkeypatch.setattr(AlertWatch, "note_look", lambda *_: None)
     followed = follow(record)
     followed.window.resize(1280, 800)
     first, *_, last = _names(followed)
@@ -177,7 +177,8 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     notify = Notifier.notify
-    monkeypatch.setattr(NotificationFilter, "new_findings", lambda *_: [])
+    note_look = AlertWatch.note_look
+    monkeypatch.setattr(AlertWatch, "note_look", lambda *_: None)
     monkeypatch.setattr(QSystemTrayIcon, "isSystemTrayAvailable", lambda: False)
     followed = follow(record)
     monkeypatch.setattr(Notifier, "notify", notify)
@@ -201,12 +202,10 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
 
     notice.dismiss()
     (notifier,) = followed.controls.findChildren(Notifier)
-    monkeypatch.setattr(NotificationFilter, "new_findings", lambda _, found, _ns: found)
-    silence = SimpleNamespace(
-        key="silence", kind="silence", title="It doesn't answer", severity=HealthSeverity.CRITICAL
-    )
-    for findings in ([silence], []):
-        notifier._look_for_findings(SimpleNamespace(open_findings=findings, findings=findings, finding=lambda _: None))
+    monkeypatch.setattr(AlertWatch, "note_look", note_look)
+    silence = HealthFinding("silence", HealthSeverity.CRITICAL, "It doesn't answer", "", (), HealthFix(""))
+    for findings in ((), (silence,), ()):
+        notifier._look_for_findings(HealthReport(record.name, 0, findings, (), is_complete=False))
         assert bool(notice.text) is bool(findings)
 
 

@@ -145,7 +145,7 @@ def test_night_is_listed_newest_first_and_saved_as_a_report(
     night = replace(night_of(*evening(), crash()), unplaced=(logged(0, "<b>Odd</b>", 1673, "HOST1"),))
     morning.hear(monkeypatch, night)
     page = morning.visit()
-    assert morning.header.endswith("1 outage, 1 drain, 1 change, 1 gap, 1 error that hvgui can't place.")
+    assert morning.header.endswith("1 outage, 1 drain, 1 change, 1 gap, 1 error with no known cause.")
     assert morning.lines("evidence source") == ["Event 1135 on 3 nodes", "Event 41 on HOST3"]
     assert not page.detail.go_to.isEnabled()
     assert "before this lab began" in page.detail.go_to.toolTip()
@@ -157,7 +157,7 @@ def test_night_is_listed_newest_first_and_saved_as_a_report(
     qtbot.keyClick(chart, Qt.Key.Key_Return)
     assert len(chart.rows) == 6
 
-    for words in ("1 setting changed", "HOST1 was drained", "Not followed for 2 h", "can't place"):
+    for words in ("1 setting changed", "HOST1 was drained", "Not followed for 2 h", "no known cause"):
         qtbot.keyClick(page.list, Qt.Key.Key_Down)
         assert words in morning.sentence
     assert morning.lines("evidence") == ["<b>Odd</b>"]

@@ -124,7 +124,7 @@ def test_repeats_are_one_entry_and_no_moment_seems_to_lie_ahead(app: Application
         "The guest of BUILD2 crashed 24 times",
         "The disk merge of FILES2 failed 8 times",
         "TEST2 was turned off",
-        "Errors that hvgui can't place",
+        "Errors with no known cause",
     ]
     assert label_text(app.window, "clock") == "Lab time 00:00:00"
     assert texts[1].line.startswith("03:12, 4 h before the lab began.")

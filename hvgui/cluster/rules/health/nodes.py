@@ -491,7 +491,7 @@ CHECKS = (
             ),
             FaultRule(
                 BadState.UNPLACED_ERRORS,
-                "Windows logged {count} that hvgui can't place",
+                "Windows logged {count} with no known cause",
                 "That was in the day before the reading. Something may have failed that no other check sees.",
                 "Read what Windows says under What happened in {events}.",
                 Urgency.SOON,

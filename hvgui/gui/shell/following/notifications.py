@@ -9,24 +9,17 @@ from PySide6.QtWidgets import QApplication, QSystemTrayIcon
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.calendar import MINUTE_NS
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.exchange.delivery.message import Message
-from hvgui.gui.model.labels.following import kind_text, running_night
+from hvgui.gui.model.labels.following import kind_text
 from hvgui.gui.model.terms import clock_seconds, time_of_day
 from hvgui.gui.style.icons import program_icon
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.following.notification_filter import (
-    NotificationFilter,
-    critical_findings,
-    nodes_up,
-    unplanned_findings,
-)
+from hvgui.real_cluster.following.alert_watch import Alert, Alerted, AlertTopic, AlertWatch
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.following.troubles import OpenTroubles, TroubleWatch, gone_message
 from hvgui.requests.health.report import HealthReport
 
 if TYPE_CHECKING:
-    from hvgui.cluster.values.ids import NodeId
     from hvgui.gui.model.cluster_view import ClusterView
     from hvgui.gui.shell.main_window import MainWindow
 
@@ -44,10 +37,10 @@ class Notifier(QObject):
         super().__init__(parent)
         self._bridge = cluster_view.bridge
         self._window = window
-        # An outage begins with the last poll before it, which may be the first one of this window.
-        self._news = NotificationFilter(self._bridge.present_ns - MINUTE_NS)
-        self._news.of_outages(self._outages, self._bridge.present_ns)
-        self._troubles = TroubleWatch(OpenTroubles(), lambda time_ns: time_ns // 1_000_000, clock_seconds)
+        self._watch = AlertWatch(Alerted(), lambda time_ns: time_ns // 1_000_000, clock_seconds)
+        self._polled_ns: int | None = None
+        self._titles: dict[str, str] = {}
+        """Those of the findings of the last look, by their keys."""
         self._account_revision = self._bridge.account.revision()
         self._outage_key = ""
         """The outage of the last notification, if it was about one."""
@@ -57,11 +50,6 @@ class Notifier(QObject):
         """The line about an outage, and its key. It follows the account, and goes when the nodes are back."""
         self._finding_lines: dict[str, set[str]] = {}
         """The lines about critical findings, with their keys. Each goes when Health has none of them anymore."""
-        self._waiting_look: HealthReport | None = None
-        """The last look at Health, until it's clear whether an outage explains its findings."""
-        self._nodes_up_at_look: set[NodeId] = set()
-        self._news.note_nodes_up(self._nodes_up(), self._bridge.present_ns)
-        self._night_alarm_count = 0
         self._tray: QSystemTrayIcon | None = None
         if QSystemTrayIcon.isSystemTrayAvailable() and QSystemTrayIcon.supportsMessages():
             self._tray = QSystemTrayIcon(program_icon(), self)
@@ -69,8 +57,7 @@ class Notifier(QObject):
             self._tray.messageClicked.connect(self._show_news)
             self._tray.activated.connect(self._show_window)
             self._tray.show()
-        self._bridge.frame_arrived.connect(self._look_for_outages)
-        self._bridge.frame_arrived.connect(self._report_night)
+        self._bridge.frame_arrived.connect(self._show_what_is_due)
         cluster_view.health.looked.connect(self._look_for_findings)
 
     @property
@@ -81,48 +68,39 @@ class Notifier(QObject):
             return ()
         return status.what_happened.outages
 
-    def _look_for_outages(self) -> None:
-        revision = self._bridge.account.revision()
+    def _show_what_is_due(self) -> None:
+        bridge = self._bridge
+        status = bridge.following
+        if status is None:
+            return
+        if status.is_connected and not bridge.is_in_past and status.read_ns != self._polled_ns:
+            self._polled_ns = status.read_ns
+            cluster = bridge.cluster
+            self._watch.note_poll(cluster.nodes.values(), cluster.vms.values(), status, bridge.present_ns)
+        alarms = bridge.session.live.night.alarms if isinstance(bridge.session, FollowedSession) else ()
+        alerts = self._watch.due(status, alarms, bridge.present_ns)
+        if texts := [alert.message.lines[0] for alert in alerts if alert.topic is AlertTopic.ALARM]:
+            self._report(_first_and_more(texts))
+        for alert in alerts:
+            self._show(alert)
+        revision = bridge.account.revision()
         if revision != self._account_revision:
             self._account_revision = revision
-            self._report_outages()
-        status = self._bridge.following
-        if status is not None:
-            self._tell_desktop(self._troubles.of_connection(status, self._bridge.present_ns))
-        if not self._bridge.is_in_past:
-            if status is not None and status.is_connected:
-                cluster = self._bridge.cluster
-                now_ns = self._bridge.present_ns
-                ended = self._troubles.ended_outages(
-                    self._outages, cluster.nodes.values(), cluster.vms.values(), now_ns
-                )
-                self._tell_desktop(ended)
-            up = self._nodes_up()
-            if self._news.note_nodes_up(up, self._bridge.present_ns):
-                self._withdraw_notice()
-            if up - self._nodes_up_at_look:
-                self._waiting_look = None  # A node is back, so only the next look tells what is left of them.
-            self._report_findings()
-
-    def _report_night(self) -> None:
-        session = self._bridge.session
-        if isinstance(session, FollowedSession) and (alarms := session.live.night.alarms[self._night_alarm_count :]):
-            self._night_alarm_count += len(alarms)
-            self._report(_first_and_more([alarm.text for alarm in alarms]))
-
-    def _nodes_up(self) -> set[NodeId]:
-        return nodes_up(self._bridge.cluster.nodes.values())
-
-    def _report_outages(self) -> None:
-        news = self._news.of_outages(self._outages, self._bridge.present_ns)
-        if not news:
             self._update_notice()
-            return
-        self._withdraw_notice()
-        self._troubles.note_outages(news, self._bridge.present_ns)
-        self._report(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
-        self._outage_key = news[-1].key
-        self._outage_line = (self._last_line, self._outage_key)
+
+    def _show(self, alert: Alert) -> None:
+        if alert.topic is AlertTopic.OUTAGES:
+            self._withdraw_notice()
+            self._report(_first_and_more(alert.message.lines[::-1]))
+            self._outage_key = alert.keys[-1]
+            self._outage_line = (self._last_line, self._outage_key)
+        elif alert.topic is AlertTopic.FINDINGS:
+            self._report(_first_and_more([f"{self._titles[key]}." for key in alert.keys]))
+            self._finding_lines[self._last_line] = set(alert.keys)
+        elif alert.topic is not AlertTopic.ALARM:
+            self._tell_desktop(alert.message)
+        if alert.topic is AlertTopic.NODES_BACK and self._outage_line[1] in alert.keys:
+            self._withdraw_notice()
 
     def _update_notice(self) -> None:
         """Keep an open notice from contradicting the account, without calling for attention again."""
@@ -141,43 +119,27 @@ class Notifier(QObject):
         return self._window.notice.withdraw(line)
 
     def _look_for_findings(self, report: HealthReport) -> None:
-        if self._bridge.is_in_past:
+        cluster = self._bridge.cluster
+        critical = [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
+        # A look at a VM that has been deleted since is followed by another one.
+        if self._bridge.is_in_past or any(vm not in cluster.vms for finding in critical for vm in finding.vms):
             return
-        keys = {finding.key for finding in critical_findings(report)}
+        self._titles = {finding.key: finding.title for finding in critical}
         for line, reported_keys in list(self._finding_lines.items()):
-            if keys.isdisjoint(reported_keys):
+            if reported_keys.isdisjoint(self._titles):
                 self._window.notice.withdraw(line)
                 del self._finding_lines[line]
-        self._waiting_look = report
-        self._nodes_up_at_look = self._nodes_up()
-        self._report_findings()
+        self._watch.note_look(cluster.fork(), report)
+        self._show_what_is_due()
 
-    def _report_findings(self) -> None:
-        report = self._waiting_look
-        now_ns = self._bridge.present_ns
-        if report is None or self._news.awaits_outage(now_ns):
-            return
-        self._waiting_look = None
-        critical = unplanned_findings(
-            report, running_night(self._bridge.following), self._bridge.cluster.nodes.values()
-        )
-        if new := self._news.new_findings(critical, self._bridge.time_ns):
-            self._troubles.note_findings(new, report, now_ns)
-            self._report(_first_and_more([f"{finding.title}." for finding in new]))
-            self._finding_lines[self._last_line] = {finding.key for finding in critical}
-        if gone := self._troubles.gone_findings(report, now_ns):
-            self._news.forget_findings(gone)
-            self._tell_desktop([gone_message(gone)])
-
-    def _tell_desktop(self, messages: Sequence[Message]) -> None:
+    def _tell_desktop(self, message: Message) -> None:
         """Show what the window needs no notice for: its band tells of a lost connection, and a notice just goes."""
         if self._tray is None:
             return
+        self._outage_key = ""
         icons = QSystemTrayIcon.MessageIcon
-        for message in messages:
-            self._outage_key = ""
-            icon = icons.Critical if message.rating is Rating.BAD else icons.Information
-            self._tray.showMessage(f"{self._title()}: {message.subject}", _first_and_more(message.lines), icon)
+        icon = icons.Critical if message.rating is Rating.BAD else icons.Information
+        self._tray.showMessage(f"{self._title()}: {message.subject}", _first_and_more(message.lines), icon)
 
     def _report(self, text: str) -> None:
         self._outage_key = ""

@@ -15,9 +15,9 @@ from hvgui.cluster.results.watched_night import TurnPhase
 from hvgui.cluster.results.watched_night_text import loose_ends, standing_sentence
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.reports.watched_night_report import watched_night_report
+from hvgui.lab.attention.told import Told
 from hvgui.lab.daily.morning import morning_of
 from hvgui.lab.daily.news import telling_of
-from hvgui.lab.daily.told import Told
 from hvgui.lab.maintenance.data_sources import usual_times
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.night.conditions import ConditionState

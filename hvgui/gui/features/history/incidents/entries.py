@@ -189,7 +189,7 @@ def _unplaced_entry(happened: WhatHappened, moment: MomentText) -> IncidentEntry
     count = sum(len(line.events) for line in happened.unplaced)
     last = moment(max(line.last_ns for line in happened.unplaced))
     texts = EntryTexts(
-        title=tr("Errors that hvgui can't place"),
+        title=tr("Errors with no known cause"),
         line=counted(count, "{count} event at {time}", "{count} events until {time}", time=last),
         sentence=tr(
             "Windows logged {events}. Something may have failed that isn't told as an incident.",

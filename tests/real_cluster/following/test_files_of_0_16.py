@@ -1,0 +1,62 @@
+"""The files that hvgui 0.16 has kept beside a recording. They know of a crash of HV03, and that Volume4 is full."""
+
+import shutil
+from pathlib import Path
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+
+from hvgui.lab.attention.news import Present, news_for
+from hvgui.lab.attention.told import OF_ALERTS, ToldIncident
+from hvgui.lab.daily.morning import morning_of
+from hvgui.lab.daily.news import telling_of
+from hvgui.lab.daily.told import TERMINAL, error_event, load_readers, reported_path
+from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+
+KEPT = Path(__file__).parents[2] / "data" / "recordings" / "0.16"
+NAME = "2-practice-reported-and-followed.hvrec"
+ADDRESS_KEY = "d8ecfd3981b394dd"
+CRASH = ToldIncident(frozenset({"hv03"}), 1793714448164, 1793714784501, 1, is_over=True, key="a", nodes=("HV03",))
+
+
+@pytest.fixture
+def recording(tmp_path: Path) -> Path:
+    shutil.copytree(KEPT, tmp_path, dirs_exist_ok=True)
+    return tmp_path / NAME
+
+
+@pytest.mark.thorough
+def test_report_tells_nothing_again(recording: Path) -> None:
+    told = load_readers(recording)[ADDRESS_KEY]
+    morning = morning_of(str(recording), lambda _: None)
+    for _ in range(2):
+        report, told, _ = telling_of(morning, told, told.until_ms)
+        assert (report.has_news, report.new, report.gone) == (False, (), ())
+        assert {line.key for line in report.remaining} == {"volume-full:volume4", "node-removed"}
+
+
+def test_errors_that_were_reported_stay_told(tmp_path: Path) -> None:
+    reported_path(tmp_path / NAME).write_text('{"terminal": {"event_numbers": [7]}}')
+    assert load_readers(tmp_path / NAME)[TERMINAL].events == {error_event(7)}
+
+
+def test_waiting_alerts_are_delivered_and_their_outage_is_no_news(recording: Path) -> None:
+    sent = []
+    address = SimpleNamespace(key=ADDRESS_KEY, deliver=lambda message: sent.append(message.subject) or "")
+    for _ in range(2):  # The second time, the file has today's form.
+        outbox = AlertOutbox(Path(f"{recording}-alerted"), [address], pytest.fail)
+        outbox.deliver()
+        news = news_for(OF_ALERTS, outbox.alerted().told, Present(CRASH.until_ms, incidents=[CRASH]))
+        assert news.incidents == news.ended_incidents == []
+    assert [subject.partition(": ")[2] for subject in sent] == ["HV03 dropped out of the cluster", "HV03 is back"]
+
+
+def test_end_of_an_outage_that_was_open_is_still_told(tmp_path: Path) -> None:
+    told = {"subjects": ["hv03"], "began_ms": CRASH.began_ms, "until_ms": CRASH.began_ms, "times": 1, "is_over": False}
+    outage = {"told": told, "title": "HV03 failed", "nodes": ["HV03"], "vms": []}
+    alerted = {"since_ms": 1, "outages": [told], "troubles": {"outages": [outage], "is_lost": True}}
+    (tmp_path / "alerted").write_bytes(msgspec.json.encode({"alerted": alerted}))
+    known = AlertOutbox(tmp_path / "alerted", [], pytest.fail).alerted().told
+    news = news_for(OF_ALERTS, known, Present(CRASH.until_ms, incidents=[CRASH]))
+    assert (news.incidents, len(news.ended_incidents), news.is_read_again) == ([], 1, True)
