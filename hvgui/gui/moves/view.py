@@ -76,7 +76,8 @@ class MovesView(QWidget):
         self._cell.setRowStretch(1, 1)
         self._cell.setRowMinimumHeight(0, self.switch.sizeHint().height())
         self._lower_parts: list[QWidget] = [self.picture]
-        self.setLayout(vbox((self.table, 2), (self._cell, 3), margins=0, spacing=4))
+        table_share = 2 if steering is None else 4  # The cards of the nodes need more height than a graph.
+        self.setLayout(vbox((self.table, table_share), (self._cell, 3), margins=0, spacing=4))
         self.chart_button.toggled.connect(self.switched)
         self.table.selected.connect(self._on_row_selected)
         self.table.opened.connect(self._on_row_opened)
