@@ -394,6 +394,11 @@ class CapacityResource(msgspec.Struct, frozen=True):
         return self.trend is not None or self.growth_percent is not None
 
     @property
+    def has_course(self) -> bool:
+        """Return whether a chart can draw its future, which a date without a trend allows too."""
+        return self.has_growth or self.days_before_trend is not None
+
+    @property
     def days_if_rise_goes_on(self) -> float:
         """Return how long the resource lasts at the pace of a rise that hasn't ended. Infinite: there is none."""
         rise = self.trend.rise if self.trend is not None and self.is_limit_known else None
@@ -438,7 +443,7 @@ class CapacityResource(msgspec.Struct, frozen=True):
 
     def line(self, last: date, steps: int = 48) -> tuple[ExpectedUse, ...]:
         """Return the points to draw from today to the last day. Empty: there is nothing to tell."""
-        if not self.has_growth and self.planned is None and self.days_before_trend is None:
+        if not self.has_course and self.planned is None:
             return ()
         days = {self.today + timedelta(round((last - self.today).days * step / steps)) for step in range(steps + 1)}
         if self.planned is not None and self.today < self.planned[0] <= last:

@@ -122,7 +122,8 @@ QPushButton[role="option"]:focus { border-color: $text; }
 QPushButton[role="find"] { background: $base; color: $muted; border-color: $field_edge; text-align: left;
     padding: 4px 10px; }
 QComboBox { padding-right: 2px; }
-QComboBox::drop-down { subcontrol-origin: padding; subcontrol-position: center right; width: 20px; border: none; }
+QComboBox::drop-down, QDateTimeEdit::drop-down { subcontrol-origin: padding; subcontrol-position: center right;
+    width: 20px; border: none; }
 QCheckBox::indicator, QRadioButton::indicator { width: 13px; height: 13px; background: $base;
     border: 1px solid $muted; }
 QCheckBox::indicator { border-radius: 3px; }

@@ -1,7 +1,7 @@
 """A cluster from its first full reading on: takes each reading to the clock, the follower and the recording."""
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
@@ -101,7 +101,7 @@ class LiveCluster(Present):
             self._apply_full_reading(full)
             return
         self.follower.continue_from(*self._past.ask(RecordedPast.last_known).result())
-        self._past.ask(lambda past: self._live_past.continue_from(past.recording)).result()
+        self._read_past(self._live_past.continue_from)
         self._apply_full_reading(full)
         events, ended = self.follower.add_recorded(self._past.ask(RecordedPast.latest_happenings).result())
         self._events.extend(events)
@@ -152,8 +152,13 @@ class LiveCluster(Present):
         self.calibration.after_full_reading()
         self._recorder.add(configuration)
         # The reading of one VM has nothing new on the others, and a step waits for it.
-        if self._past.recorded is not None and (full.extent is None or not full.extent.vms):
-            self._past.ask(lambda past: self._live_past.read_inventories(past.recording)).result()
+        if full.extent is None or not full.extent.vms:
+            self._read_past(self._live_past.read_inventories)
+
+    def _read_past(self, read: Callable[[Recording], None]) -> None:
+        """A report only adds its reading here, and then takes the past from the file itself."""
+        if self._past.recorded is not None and not self._recorder.is_of_report:
+            self._past.ask(lambda past: read(past.recording)).result()
 
     def _apply_light_reading(self, reading: LightReading, *, is_real: bool) -> Update | None:
         """Pass a light reading to the follower, the incidents, the recording, the status and the night, in that order.

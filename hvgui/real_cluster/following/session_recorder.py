@@ -21,7 +21,7 @@ class SessionRecorder:
 
     def __init__(self, place: Path | RecordingPlace | None, *, is_of_report: bool = False) -> None:
         """`is_of_report`: the caller holds the recording's `report_lock`."""
-        self._is_of_report = is_of_report
+        self.is_of_report = is_of_report
         self._place = place
         self._writer: RecordingWriter | None = None
         self._identity: ClusterIdentity | None = None
@@ -53,7 +53,7 @@ class SessionRecorder:
             return None
         path = place if isinstance(place, Path) else own_file(place(origin), origin, self._identity)
         try:
-            with nullcontext() if self._is_of_report else report_lock(path):
+            with nullcontext() if self.is_of_report else report_lock(path):
                 self._writer = RecordingWriter.open(path, origin, identity=self._identity)
         except RecordingError as error:
             if isinstance(place, Path) or isinstance(error, HeldByReportError):

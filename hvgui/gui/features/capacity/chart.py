@@ -294,7 +294,7 @@ class CapacityChart(PaintedGraph):
             width = self.fontMetrics().horizontalAdvance(label) + 6
             crossing = limited.runway.until
             # Where the trend crosses the limit early, the label would cover it.
-            is_right = crossing is not None and limited.has_growth and self._x(crossing) < plot.left() + 1.4 * width
+            is_right = crossing is not None and limited.has_course and self._x(crossing) < plot.left() + 1.4 * width
             left = plot.right() - width if is_right else plot.left() + 6
             top = y + 3 if is_below or is_right else y - line - 1
             taken.append(self._label(painter, left, top, label, line_color(role)))
@@ -355,9 +355,10 @@ def _days_to_draw(resource: CapacityResource, resources: Sequence[CapacityResour
     ahead_days: float = months * MONTH_DAYS
     behind_days = math.inf
     # Among years, a sudden rise would be a vertical line.
-    if rise is not None and rise.is_pace and resource.runway.days < _CLOSE_UP_DAYS:
+    is_sudden = resource.days_before_trend is not None or (rise is not None and rise.is_pace)
+    if is_sudden and resource.runway.days < _CLOSE_UP_DAYS:
         ahead_days = _CLOSE_UP_DAYS
-        behind_days = max(_CLOSE_UP_DAYS, 2 * rise.days)
+        behind_days = max(_CLOSE_UP_DAYS, 0 if rise is None else 2 * rise.days)
     # A limit that is reached not much later is still shown.
     near_limits = [1.1 * curve.runway.days for curve in resources if curve.runway.days <= 2.5 * ahead_days]
     ahead_days = max([ahead_days, *near_limits])

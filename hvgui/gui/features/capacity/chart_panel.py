@@ -145,7 +145,7 @@ class ChartPanel(Panel):
             self.chart.show_resource(None, None, months, f"{card.detail}.")
         elif not selected.is_use_known:
             self.chart.show_resource(None, None, months, tr("There is no chart, because some values couldn't be read."))
-        elif not selected.has_growth:
+        elif not selected.has_course:
             self.bars.show_bars(_bars(report, selected, option), report.question.spare_for)
             return self.bars
         else:
