@@ -173,6 +173,7 @@ class VmTableModel[K: Hashable](QAbstractTableModel):
     def setData(self, index: Index, value: Any, role: int = _Role.EditRole) -> bool:
         if role != _Role.CheckStateRole or self.steering is None or self.row(index.row()).why_ticked:
             return False
-        self.steering.tick([self.keys[index.row()]], Qt.CheckState(value) is Qt.CheckState.Checked)
+        together = {self.keys[index.row()], *self.row(index.row()).takes_along}
+        self.steering.tick((key for key in self.keys if key in together), Qt.CheckState(value) is Qt.CheckState.Checked)
         self.dataChanged.emit(index, index, [_Role.CheckStateRole])
         return True

@@ -1,6 +1,6 @@
 """What a job tells the table about its columns and about each VM."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from typing import NamedTuple
 
 from PySide6.QtCore import QRectF
@@ -69,6 +69,8 @@ class VmRow(NamedTuple):
     """What else is to know."""
     sign: Drawing | None = None
     """In place of the icon of its rating."""
+    takes_along: Sequence[Hashable] = ()
+    """The keys of the rows that are left out together with this one."""
 
 
 def row_names(cluster: Cluster, vms: Iterable[VmId]) -> dict[VmId, str]:

@@ -13,9 +13,10 @@ from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of as own_words
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisks, draft_for_several
+from hvgui.gui.features.storage.disks.add_disk.several_rows import disk_row
 from hvgui.gui.jobs.answers.draft_answer import draft_answer
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion, preview
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
 from tests.harness.window.stepped_lab import answer_of
 
@@ -87,3 +88,21 @@ def test_series_is_forecast_one_disk_after_the_other(lab):
     requests = draft_for_several(lab.cluster, EqualDisks(VMS, 2 * GIB, DiskKind.FIXED)).requests
     first, second, third = preview(lab.session.world.fork(), PreviewQuestion(requests, (), is_series=True)).tasks
     assert first.asked_ns < first.ended_ns <= second.asked_ns < second.ended_ns <= third.asked_ns
+
+
+def test_pinned_disk_gets_its_space_first_and_an_unticked_vm_takes_none(lab):
+    size_bytes = _share_of_room(lab, 0.55)
+    choices = EqualDisks(VMS, size_bytes, DiskKind.FIXED, unticked=frozenset({1}), pinned={2: StoragePlace(VOLUME1)})
+    draft = draft_for_several(lab.cluster, choices)
+    assert [request.vm for request in draft.requests] == [2]
+    rows = [disk_row(lab.cluster, draft, vm, "") for vm in VMS]
+    assert "but VM02 takes" in rows[0].reason
+    assert [row.reason for row in rows[1:]] == ["Gets no disk", ""]
+
+
+def test_forecast_has_what_each_vm_still_has_to_write(lab):
+    requests = draft_for_several(lab.cluster, EqualDisks(VMS, 2 * GIB, DiskKind.FIXED)).requests
+    foreseen = preview(lab.session.world.fork(), PreviewQuestion(requests, (BytesLeft(),)))
+    by_vm = foreseen.bytes_left_by_vm
+    assert sum(by_vm.values()) == pytest.approx(foreseen.values[BytesLeft()])
+    assert [by_vm[vm].max() for vm in VMS] == pytest.approx([2 * GIB] * 3, rel=0.01)

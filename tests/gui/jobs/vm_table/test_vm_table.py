@@ -79,11 +79,13 @@ def test_the_box_in_the_heading_selects_all_or_none(shown) -> None:
     assert shown.steering.ticked("ABC") == ()
 
 
-def test_a_vm_that_is_taken_along_stays_ticked(shown) -> None:
-    shown.show([_moving("A"), _moving("B", why_ticked="A takes it along.")])
+def test_a_vm_that_is_taken_along_is_only_left_out_with_its_leader(shown) -> None:
+    shown.show([_moving("A", takes_along=["B"]), _moving("B", why_ticked="A takes it along.")])
     shown.click_box(1)
     assert not shown.steering.unticked
     assert "A takes it along." in shown.table.model.text_of(1)
+    shown.click_box(0)
+    assert shown.steering.unticked == {"A", "B"}
 
 
 def test_f4_opens_the_targets_of_a_row(shown) -> None:

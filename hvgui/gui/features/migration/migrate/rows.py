@@ -89,6 +89,7 @@ def _add_part(move: VmMove, part: JobPart) -> None:
 def migration_row(job: MigrateJob, move: VmMove, now_ns: int, names: Mapping[VmId, str]) -> VmRow:
     """Return the row of a move, with its Cancel and with the VM that takes it along."""
     row = row_of(move, job, now_ns, job.draft.kind)
+    row = row._replace(takes_along=[vm for vm, leader in job.draft.leaders.items() if leader == move.vm])
     if (leader := job.draft.leaders.get(move.vm)) is not None:
         row = row._replace(why_ticked=_describe_leader(names[leader]))
         if not row.reason:
