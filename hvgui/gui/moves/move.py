@@ -98,7 +98,7 @@ class VmMove(msgspec.Struct, eq=False):
     risk: str = ""
     """Why the move may fail on the real cluster, although it succeeds in the forecast."""
     round: int = 0
-    """Its round in a plan, which can move a VM twice."""
+    """The round of a plan, which can move a VM twice."""
 
     @property
     def key(self) -> VmId | tuple[VmId, int]:

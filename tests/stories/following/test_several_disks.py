@@ -13,13 +13,14 @@ from tests.stories.following.test_carrying_out import Administrator
 
 
 @pytest.mark.thorough
-def test_second_disk_is_only_sent_when_the_first_is_there(qtbot, follow):
+def test_ticked_vms_get_their_disks_one_after_the_other(qtbot, follow):
     admin = Administrator(qtbot, follow, small_record(), None, is_practice=True)
     admin.allow()
     followed = admin.followed
-    vms = [vm for vm in followed.bridge.cluster.vms.values() if vm.is_running and vm.scsi_controllers][-2:]
+    vms = [vm for vm in followed.bridge.cluster.vms.values() if vm.is_running and vm.scsi_controllers][-3:]
     followed.app.window.services.run_command("vm.add-disk", refs=tuple(vm_ref(vm.id) for vm in vms))
     dialog = visible_widget(followed.app, SeveralDisksDialog)
+    dialog.form.steering.tick([vms[0].id], is_ticked=False)
     dialog.page["disk kind"].value = DiskKind.FIXED
     dialog.page["disk size"].value = 20 * GIB
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
@@ -31,10 +32,11 @@ def test_second_disk_is_only_sent_when_the_first_is_there(qtbot, follow):
     followed.read(5)
     assert len(followed.bridge.steps) == 1
     dialog.redraw()
-    assert all(row.cells[1].text.startswith("SCSI") and row.stretches for row in dialog.table.rows())
+    rows = [row for row in dialog.table.rows() if not row.reason]
+    assert [row.cells[1].text.startswith("SCSI") and bool(row.stretches) for row in rows] == [True, True]
     for _ in range(60):
         followed.read(10)
         if dialog.job.phase.is_over:
             break
     assert dialog.job.phase is JobPhase.DONE
-    assert [len(followed.bridge.cluster.vms[vm.id].disks) - len(vm.disks) for vm in vms] == [1, 1]
+    assert [len(followed.bridge.cluster.vms[vm.id].disks) - len(vm.disks) for vm in vms] == [0, 1, 1]

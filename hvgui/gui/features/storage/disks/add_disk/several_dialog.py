@@ -69,7 +69,7 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
         self.experiment = WritingExperimentMode(self)
         self._names = row_names(job.cluster, job.vms)
         self._traffic: dict[VmId, DiskTraffic] = {}
-        """That of the VM in view."""
+        """The traffic of the VM in view."""
         self.table.list_targets = self._list_volumes
         stage.join(self)
 
