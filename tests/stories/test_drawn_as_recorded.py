@@ -113,7 +113,6 @@ def test_several_copies_are_listed_as_the_lab_has_them(qtbot, furnished) -> None
     dialog.form["copy count"].value = 2
     dialog.form["copy then start"].value = False
     assert compared(user, dialog) >= {"the time of a row", "the node of a row", "the Unique ID of the original"}
-    dialog.graphs.tabs.setCurrentIndex(1)
     assert compared(user, dialog) >= {"the node of a new VM", "the size of a new VM"}
 
     dialog.accept()

@@ -69,25 +69,26 @@ def test_several_copies_have_one_share_of_their_volume(qtbot, furnished) -> None
     assert "% full" in dialog.brief().text
 
     dialog.form.count.value = 9
-    _settle(user, dialog, lambda: dialog.job.draft.obstacle)
-    user.presses("Make the 3 copies that fit")
-    _settle(user, dialog, lambda: len(dialog.job.draft.requests) == 3)
+    _settle(user, dialog, lambda: len(dialog.job.draft.plan.rows) == 9)
+    count = len(dialog.job.draft.requests)
+    rows = dialog.graphs.rows.table.rows()
+    assert [bool(row.reason) for row in rows] == [False] * count + [True] * (9 - count)
+    assert rows[-1].reason.startswith(f"It needs {rows[-1].cells[0].text}. ")
+    assert any(row.name in rows[-1].reason for row in rows[:count])
+    assert f"Import {count} VMs" in dialog.buttons.main.text()
+    assert "left out" in dialog.brief().text
 
 
-def test_move_without_room_shows_the_shortage_and_moves_what_fits(qtbot, furnished) -> None:
+def test_move_without_room_says_so_in_the_rows_and_moves_what_fits(qtbot, furnished) -> None:
     user = Newcomer(qtbot, furnished(tight_record()))
     dialog = _open(user, "vm.move-storage", *_APPS, "FILE0001", "FILE0002")
-    assert dialog.refusal.bars.isVisible()
-    assert not dialog.banner.afterward.isVisible()
-    fitting, extension = dialog.refusal.cures
-    assert extension.label.startswith("Extend")
+    left_out = [row for row in dialog.table.rows() if row.rating is Rating.WARNING and row.reason]
 
-    dialog.apply_fix(fitting)
-    _settle(user, dialog, lambda: dialog.job.draft.requests)
-
+    assert len(left_out) == len(dialog.job.draft.partial_refusals) > 0
+    assert {row.cure.label for row in left_out} == {"Extend..."}
     assert "left out" in dialog.brief().text
     assert dialog.brief().rating is Rating.WARNING
-    assert not dialog.form._chooser.chosen_option.missing_bytes
+    assert not dialog.form._chooser.isVisible(), "No volume has room for all, so none is preselected."
     assert not dialog.picture.isVisible()
     dialog.banner.afterward.items[RowTopic.SPACE].click()
     assert dialog.picture.isVisible()
@@ -112,11 +113,12 @@ def test_the_one_vm_that_fits_is_named(qtbot, furnished) -> None:
     files = next(option for option in dialog.job.draft.options if option.name == "Files")
     dialog.form._chooser.choose(files.place)
     dialog.form.recheck()
-    _settle(user, dialog, dialog.refusal.isVisible)
-    user.presses("Or: Move only APP6, which fits")
-    _settle(user, dialog, lambda: dialog.job.draft.requests)
-
+    _settle(user, dialog, lambda: dialog.job.draft.partial_refusals)
     assert "Only APP6 moves to Files" in dialog.brief().text
+
+    dialog.table.rows()[1].cure.apply()
+    _settle(user, dialog, lambda: len(dialog.job.draft.requests) == 2)
+    assert [row.target for row in dialog.table.rows()] == ["Files", "Servers"], "The cure only changes its own row."
 
 
 def test_card_counts_the_short_vms_also_without_a_restart(qtbot, furnished) -> None:

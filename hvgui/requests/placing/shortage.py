@@ -38,7 +38,7 @@ def closest_miss[Target](rooms: Mapping[Target, TargetRoom]) -> Target:
 
 
 def shortage_text(room: TargetRoom, vm: str, *, among: str = "") -> str:
-    """Return the sentences on a VM, which its row calls `It`. `among` names its targets, such as `node`, if it had several."""
+    """Return the sentences on a VM, which its row calls `It`. `among` is a noun for its targets, if it had several."""
     free, needed = format_compared_bytes(max(0, room.free_bytes), room.needed_bytes)
     if room.is_crowded:
         takers = list_names(room.takers, _MAX_NAMES)

@@ -121,7 +121,7 @@ def _sampled_value(dialog: JobDialog, chart: LiveChart, name: str) -> float | No
     if not isinstance(disks, DiskActivity):
         return None
     if type(job).__name__ == "AddDiskJob" and title.endswith("reads and writes") and len(chart.curves) == 1:
-        table = dialog.findChild(VmTable)
+        table = _table_in(dialog)
         vm = job.vm if table is None else job.cluster.vms[table.current_key]
         rates = disks.of_guest(vm.id)
         slots = {disk.slot for disk in vm.disks} - (job.added.slots if table is None else set())
@@ -140,7 +140,7 @@ def _of_written_line(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     job = dialog.job
     if not stage.chart.isVisible() or stage.view.name != "progress" or not is_settled(dialog) or not stage.chart.curves:
         return
-    table = dialog.findChild(VmTable)
+    table = _table_in(dialog)
     curve = stage.chart.curve("Written")
     written_bytes = float(curve.measured[1][-1])
     yield Pair("the falls of the written line", int((np.diff(curve.measured[1]) < 0).sum()), 0)
@@ -171,6 +171,10 @@ def _recorded_phases(task: Task) -> Iterator[tuple[str, int, int]]:
         yield "Copy" if task.kind in _COPYING_KINDS else "Write", start_ns, task.ended_ns
 
 
+def _table_in(dialog: JobDialog) -> VmTable | None:
+    return next((table for table in dialog.findChildren(VmTable) if table.isVisible()), None)
+
+
 def _of_phases(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     """The bands and the rows of a draft or of a finished job begin and end with its tasks."""
     job = dialog.job
@@ -179,7 +183,7 @@ def _of_phases(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     tasks = tasks_of(dialog)
     if any(task.state is not TaskState.SUCCEEDED for task in tasks):
         return
-    table = dialog.findChild(VmTable)
+    table = _table_in(dialog)
     if table is not None or stage.rows.isVisible():
         rows = stage.rows.rows if table is None else table.rows()
         stretches = [stretch for row in rows for stretch in row.stretches if not stretch.is_mark]
@@ -203,7 +207,7 @@ def _of_phases(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
 def _of_row_labels(dialog: JobDialog) -> Iterator[Pair]:
     """The row of each of several VMs names where its disk or its copy goes, and how long that takes."""
     job = dialog.job
-    table = dialog.findChild(VmTable)
+    table = _table_in(dialog)
     if job.phase not in (JobPhase.DRAFTING, JobPhase.DONE) or not is_settled(dialog) or table is None:
         return
     cluster = job.cluster
@@ -220,7 +224,7 @@ def _of_row_labels(dialog: JobDialog) -> Iterator[Pair]:
             yield Pair("the time of a row", row.takes.removesuffix(" (assumed)"), format_time_left(seconds))
         if own[0].kind.creates_vm:
             node = cluster.nodes[own[0].target].name
-            yield Pair("the node of a row", node in (row.target, *(cell.text for cell in row.cells)), True)
+            yield Pair("the node of a row", node in row.target.split(", "), True)
         elif own[0].added_disks and (disk := own[0].added_disks.disks[0]).volume in cluster.volumes:
             _, controller, location = disk.slot
             place = [f"{controller}:{location}", cluster.volumes[disk.volume].name]

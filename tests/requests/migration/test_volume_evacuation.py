@@ -8,7 +8,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.migration.move_outcomes import left_behind_text
 from hvgui.requests.migration.storage_migration import MoveStorage
-from hvgui.requests.migration.volume_evacuation import MovableVms, propose_relief, spread_moves
+from hvgui.requests.migration.volume_evacuation import MovableVms, propose_relief
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.clusters.spread_files import add_vm, do, four_volumes
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
@@ -25,11 +25,13 @@ def test_proposal_never_fills_another_volume_and_says_what_is_lacking():
     assert MovableVms(cluster, VOLUME1).propose(150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 50 * GIB)
 
 
-def test_vms_that_only_fit_one_at_a_time_are_refused_together():
-    cluster = cluster_with(guest_of(0, 200), guest_of(1, 200), guest_of(2, 700, VOLUME2))
-    assert spread_moves(cluster, {1: ()}, [VOLUME2]) == [MoveStorage(1, VOLUME2)]
-    with pytest.raises(ValueError, match="has 200 GB left for"):
-        spread_moves(cluster, {0: (), 1: ()}, [VOLUME2])
+@pytest.mark.parametrize(("lacking_gb", "empties"), [(240, True), (130, False)])
+def test_proposal_takes_two_vms_that_fit_instead_of_the_largest(lacking_gb, empties):
+    """Volume2 has 150 GB to spare."""
+    vms = (guest_of(number, size) for number, size in enumerate((100, 70, 70)))
+    cluster = cluster_with(*vms, guest_of(3, 700, VOLUME2))
+    proposal = propose_relief(cluster, VOLUME1, lacking_gb * GIB, 9, empties=empties)
+    assert {move.vm for move in proposal.moves} == {1, 2}
 
 
 @pytest.mark.parametrize(("gigabytes", "proposed"), [(260, 0), (280, 1)], ids=["84 %", "86 %"])

@@ -15,12 +15,12 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.lanes.stretches import LaneStage
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.widgets.step_list import StepState
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.vms.lifecycle import SaveVm
 from tests.harness.real_cluster.scripted_cluster import small_record
+from tests.harness.window.table_rows import tick_only
 from tests.harness.window.user_actions import run_command, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
@@ -54,6 +54,12 @@ def _follow_to_end(admin, dialog):
         dialog.redraw()
         headlines.append(dialog.brief().sentence)
     return list(dict.fromkeys(headlines))
+
+
+def _sent_rows(dialog):
+    dialog.redraw()
+    rows = {row.name: row for row in dialog.table.rows()}
+    return [rows[part.vm_name] for part in dialog.job.parts]
 
 
 def _with_free_space(record, free_bytes):
@@ -128,8 +134,7 @@ def test_health_offers_no_second_fix_while_the_volume_is_relieved(admin_of):
 def test_move_vms_off_is_one_series_with_one_line(admin_of, is_canceled):
     admin = admin_of(small_record())
     dialog = admin.open_dialog(Ref(Kind.VOLUME, 0), "volume.move-off")
-    vms = dialog.form["vms to move"].value[:3]
-    dialog.form["vms to move"].value = vms
+    tick_only(dialog, *(move.vm for move in dialog.job.draft.requests[:3]))
     admin.qtbot.waitUntil(lambda: len(dialog.job.draft.requests) == 3)
     admin.press_real(dialog)
     confirmation = admin.confirmation()
@@ -143,7 +148,7 @@ def test_move_vms_off_is_one_series_with_one_line(admin_of, is_canceled):
     followed.read(5)
     dialog.redraw()
     assert dialog.brief().sentence.endswith("2 of 3")
-    assert [step.state for step in dialog.job.steps()] == [StepState.DONE, StepState.CURRENT, StepState.PENDING]
+    assert [row.rating for row in _sent_rows(dialog)] == [Rating.GOOD, Rating.IN_PROGRESS, Rating.UNKNOWN]
     measured, forecast = dialog.graph.chart.curves
     assert 0 < forecast.forecast[1][0] < measured.measured[1][-1] < forecast.forecast[1][1]
     if is_canceled:
@@ -156,13 +161,13 @@ def test_move_vms_off_is_one_series_with_one_line(admin_of, is_canceled):
     moved = [truth.vms[move.vm].disks[0].volume == 1 for move in admin.applied if move.named_vm is not None]
     assert moved == ([True, False] if is_canceled else [True] * 3)
     assert dialog.job.phase is (JobPhase.CANCELED if is_canceled else JobPhase.DONE)
-    assert (dialog.job.steps()[-1].explanation == "Not sent") is is_canceled
+    assert (_sent_rows(dialog)[-1].reason == "Not sent") is is_canceled
     assert "on Volume1 were freed" in dialog.answer.text
 
 
 def _begin_three_moves(admin):
     dialog = admin.open_dialog(Ref(Kind.VOLUME, 0), "volume.move-off")
-    dialog.form["vms to move"].value = dialog.form["vms to move"].value[:3]
+    tick_only(dialog, *(move.vm for move in dialog.job.draft.requests[:3]))
     admin.qtbot.waitUntil(lambda: len(dialog.job.draft.requests) == 3)
     admin.press_real(dialog)
     admin.send()
@@ -179,12 +184,12 @@ def test_waiting_moves_stay_pending_during_a_silence_and_cancel_all_ends_them(ad
     followed.read(90, every=15)
     dialog.redraw()
     assert followed.bridge.steps[0].state is RealStepState.UNKNOWN
-    assert [step.state for step in dialog.job.steps()[1:]] == [StepState.PENDING] * 2
+    assert [(row.rating, row.reason) for row in _sent_rows(dialog)[1:]] == [(Rating.UNKNOWN, "Waits for its turn")] * 2
     dialog.buttons.stop.click()
     followed.simulated.answer_again(node)
     _follow_to_end(admin, dialog)
     followed.read(30)
-    assert (len(admin.applied), dialog.job.steps()[-1].explanation) == (1, "Not sent")
+    assert (len(admin.applied), _sent_rows(dialog)[-1].reason) == (1, "Not sent")
 
 
 def test_skipped_move_says_why_in_the_dialog_and_in_the_band(admin_of):
@@ -195,7 +200,11 @@ def test_skipped_move_says_why_in_the_dialog_and_in_the_band(admin_of):
     headlines = _follow_to_end(admin, dialog)
     admin.followed.read(10)
     dialog.redraw()
-    assert [step.state for step in dialog.job.steps()] == [StepState.DONE, StepState.CANCELED, StepState.DONE]
+    assert [(row.rating is Rating.GOOD, bool(row.reason)) for row in _sent_rows(dialog)] == [
+        (True, False),
+        (False, True),
+        (True, False),
+    ]
     assert any(headline.endswith("3 of 3") for headline in headlines)
     assert f"{second.name} was skipped" in dialog.answer.text
     (failure,) = list_step_failures(admin.followed.bridge)

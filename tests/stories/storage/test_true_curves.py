@@ -9,7 +9,6 @@ from typing import NamedTuple
 import numpy as np
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
 
 from hvgui.cluster.records.storage import DiskKind, San, StoragePath
 from hvgui.cluster.records.tasks import TaskKind
@@ -222,25 +221,23 @@ def test_canceled_job_keeps_what_it_wrote_and_attaches_nothing(qtbot, furnished)
     assert graph.chart.curve("Written").measured[1][-1] == pytest.approx(10 * SAN_ROOM, rel=0.1)
 
 
-def test_several_copies_get_a_row_each_above_the_latency(qtbot, furnished):
+def test_several_copies_get_a_row_each_above_the_graph(qtbot, furnished):
     dialog = copy_to(VOLUME2)(qtbot, furnished(two_sans()))
     dialog.form.count.value = 3
     dialog.form.plan_now()
-    graph = forecast(qtbot, dialog)
+    forecast(qtbot, dialog)
+    graph = dialog.graphs.graph
     names = [copy.vm.name for copy in dialog.job.draft.plan.copies]
     # All three read the original from one SAN.
     copy_seconds = pytest.approx(3 * FILE_BYTES / SAN_ROOM, rel=0.05)
 
     def copying(*, is_forecast):
-        rows = graph.rows.table().rows
-        return {row[0]: row[3] for row in rows if row[1] == "Copy" and row[4] == is_forecast}
+        rows = dialog.graphs.rows.table.table().rows
+        return {row[0]: row[4] for row in rows if row[2] == "Copy" and row[5] == is_forecast}
 
-    assert (graph.chart.isVisible(), graph.lower_chart.isVisible()) == (False, True)
+    assert [name for name, button in graph.buttons.items() if button.isVisible()][:2] == ["progress", "latency"]
     assert copying(is_forecast=True) == dict.fromkeys(names, copy_seconds)
-    assert graph.limit.whole_text().startswith("SAN limits them to 12")
-    qtbot.keyClick(graph.rows, Qt.Key.Key_Plus)
-    assert graph.lower_chart.shown_span == graph.chart.axis.zoom
-    qtbot.keyClick(graph.rows, Qt.Key.Key_0)
+    assert graph.view.limit_text.startswith("SAN limits them to 12")
 
     seconds = send(qtbot, dialog)
     skip_to(qtbot, dialog, 40)

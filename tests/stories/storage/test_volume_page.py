@@ -39,6 +39,7 @@ from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off, reads_status
 from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.table_rows import tick_only
 from tests.harness.window.user_actions import is_accepted, run_command, select_object
 
 
@@ -137,10 +138,12 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user
     reads_status(user, "100 % full", "is paused")
     user.clicks("header volume.move-off")
     dialog = user.sees(RequestDialog)
-    dialog.form["vms to move"].value = (0, 2)
-    assert dialog.form["vms to move"].value == (2,)
+    tick_only(dialog, 0, 2)
+    user.until(lambda: [move.vm for move in dialog.job.draft.requests] == [2])
+    assert "paused" in next(row.reason for row in dialog.table.rows() if row.name == "VM00")
+    tick_only(dialog, 2)
     user.reads(lambda: dialog.answer.brief.outcome, "That isn't enough", "99 % full")
-    dialog.form["vms to move"].value = (1,)
+    tick_only(dialog, 1)
     user.reads(lambda: dialog.answer.brief.text, "may be slow")  # A press before an amber answer would start nothing.
     user.clicks("apply", dialog)
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
@@ -291,7 +294,7 @@ def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     run_command(user.app, "volume.move-off")
     dialog = user.sees(RequestDialog)
     assert dialog.buttons.main.text() == "Rehearse in a lab"
-    dialog.form["vms to move"].value = dialog.form["vms to move"].value[-1:]
+    tick_only(dialog, dialog.job.draft.requests[-1].vm)
     user.reads(lambda: dialog.answer.text, " move to ")
     assert dialog.answer.brief.figures[0].rating is Rating.UNKNOWN
     explanation = " ".join(label.text() for label in dialog.findChild(UncertaintyNote).findChildren(QLabel))

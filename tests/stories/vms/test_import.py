@@ -232,13 +232,14 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     assert "stays off the network" in dialog.answer.text
     form.connect_anyway.value = True
     _says(qtbot, dialog, "will be on the network with the original's computer name (VM00)")
-    assert label_text(form, "copy names") == "COPY1, COPY2"
+    table = dialog.graphs.rows.table
+    assert [row.name for row in table.rows()] == ["COPY1", "COPY2"]
     assert dialog.minimumSizeHint().height() <= SIZE.height()
     assert (form.volumes.chosen_option.name, form.volumes.chosen_option.needed_bytes) == ("Volume2", 2 * 2**20)
     assert dialog.buttons.powershell.commands.count("Copy the virtual machine") == 2
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
-    assert [line[3] for line in _lines(dialog.graphs.vm_list.tree)] == ["Added", "Added"]
+    assert [row.rating for row in table.rows()] == [Rating.GOOD] * 2
     made = [_named(app, name) for name in ("COPY1", "COPY2")]
     assert {(vm.disks[0].volume, vm.adapters[0].network, vm.state) for vm in made} == {(VOLUME2, CLIENTS, VmState.OFF)}
     assert {identity_of(vm) for vm in made} == {_named(app, "VM00").guid}
@@ -381,13 +382,12 @@ def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish
     dialog = visible_widget(app, ImportDialog)
     dialog.form.count.value = 3
     _go(qtbot, dialog, speed=1.0)
-    qtbot.waitUntil(dialog.cancel_selected.isVisible)
+    table = dialog.graphs.rows.table
+    qtbot.waitUntil(lambda: table.rows()[0].why_not_cancel == "")
     assert_working(qtbot, dialog)
-    dialog.graphs.vm_list.tree.setCurrentItem(dialog.graphs.vm_list.tree.topLevelItem(0))
-    qtbot.waitUntil(dialog.cancel_selected.isEnabled)
-    press(qtbot, dialog, "cancel chosen")
-    qtbot.waitUntil(lambda: "All copied files were deleted" in _lines(dialog.graphs.vm_list.tree)[0][3])
-    assert _lines(dialog.graphs.vm_list.tree)[1][3].startswith("Copying: ")
+    qtbot.keyClick(table.view, Qt.Key.Key_Delete)
+    qtbot.waitUntil(lambda: "All copied files were deleted" in table.rows()[0].reason)
+    assert table.rows()[1].rating is Rating.IN_PROGRESS
     press(qtbot, dialog, "cancel job")
     _says(qtbot, dialog, "0 of 3 succeeded.")
     assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]

@@ -2,7 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import QPoint
+from PySide6.QtCore import QPoint, Qt
 from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QMenu
 
@@ -44,7 +44,10 @@ class Importer:
         run_command(self.app, "file.import-vm")
         self.dialog = visible_widget(self.app, ImportDialog)
         self.dialog.resize(SIZE)
-        self.cards = self.dialog.graphs.cards
+
+    @property
+    def cards(self):
+        return self.dialog.graphs.cards
 
     @property
     def pair(self):
@@ -140,16 +143,17 @@ def test_id_that_stays_the_same_stands_out(qtbot, furnished, system, caption):
 
 
 @pytest.mark.thorough
-def test_stack_shrinks_and_a_canceled_copy_is_no_later_vm(qtbot, furnished):
+def test_cards_go_on_to_the_next_copy_and_a_canceled_copy_is_no_later_vm(qtbot, furnished):
     user = Importer(qtbot, furnished)
     user.dialog.form.count.value = 3
     user.sends()
     job = user.dialog.job
+    user.dialog.graphs.graph.select_view("identity")
     assert user.cards.isVisible()
-    assert "VM01 and 2 more" in drawn_text(user.cards)
+    assert "VM01" in drawn_text(user.cards)
     job.cancel(job.parts[:1])
     user.waits(1)
-    assert (user.pair.copy.name, user.pair.copy.vm_count) == ("VM02", 2)
+    assert user.pair.copy.name == "VM02"
     job.cancel(job.parts)
     user.waits(1, CloneVm(ORIGINAL.id, "OTHER", NEW_ID))
     assert (user.pair.copy.state, user.changes) == ("Canceled", [IdChange.NONE] * 3)
@@ -183,17 +187,17 @@ def test_shortened_id_is_copied_whole(qtbot, furnished):
 
 
 @pytest.mark.thorough
-def test_stack_is_not_described_by_its_first_copy(qtbot, furnished):
+def test_cards_describe_the_copy_of_the_selected_row(qtbot, furnished):
     user = Importer(qtbot, furnished)
     user.dialog.form.count.value = 3
     user.sends()
     user.waits(600)
     copies = [vm for vm in user.bridge.cluster.vms.values() if vm.id != ORIGINAL.id]
-    node_count = len({vm.owner for vm in copies})
-    assert node_count > 1
-    assert user.pair.copy.state_and_node == f"Running on {node_count} nodes"
     user.waits(1, TurnOffVm(copies[-1].id))
-    assert user.pair.copy.state_and_node == "2 of 3 running"
+    assert user.pair.copy.state_and_node == f"Running on {user.bridge.cluster.nodes[copies[0].owner].name}"
+    qtbot.keyClick(user.dialog.graphs.rows.table.view, Qt.Key.Key_Down)
+    qtbot.keyClick(user.dialog.graphs.rows.table.view, Qt.Key.Key_Down)
+    assert (user.pair.copy.name, user.pair.copy.state) == (copies[-1].name, "Off")
 
 
 @pytest.mark.thorough

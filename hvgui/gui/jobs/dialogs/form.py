@@ -30,11 +30,17 @@ class JobForm(FormPage):
 
     depends_on_vms = True
     """Whether a change of some VM can change its draft."""
+    has_steps = True
+    """If not, a table shows the progress, and the fields that were sent stay in view."""
 
     def __init__(self, context: CommandContext, title: str, name: str, rows: Sequence[QWidget] = ()) -> None:
         self.context = context
         self.draft = Draft(is_checking=True)
         self._is_drafting = False
+        self._has_drafted = False
+        """A form that is opened for a running job doesn't have its values."""
+        self._stands_alone = False
+        """Whether the heading is all that the form has to show."""
         super().__init__(title, name)
         self.replace_fields(rows)
         self._heading = WrappedLabel(parent=self, role="section")
@@ -101,7 +107,11 @@ class JobForm(FormPage):
 
     def show_fields(self, is_drafting: bool) -> None:
         """Show the fields, or the steps in their place."""
-        self._field_rows.setVisible(is_drafting)
+        self._has_drafted |= is_drafting
+        shows_fields = is_drafting or (self._has_drafted and not self.has_steps)
+        self._field_rows.setVisible(shows_fields)
+        self._stands_alone = not shows_fields and not self.has_steps
+        self._field_rows.setEnabled(is_drafting)
         self._heading.setText(tr("What happens") if is_drafting else self.title)
         self._heading.setContentsMargins(0, _STEPS_GAP * is_drafting, 0, 0)
         self._is_drafting = is_drafting
@@ -113,7 +123,7 @@ class JobForm(FormPage):
         """Show the steps below the fields, or in their place."""
         self.steps.show_steps(steps)
         self.steps.setVisible(bool(steps))
-        self._heading.setVisible(bool(steps))
+        self._heading.setVisible(bool(steps) or self._stands_alone)
 
     def recheck(self) -> None:
         # A field completes its unit when it loses the focus, which it also does when the lab is closed.

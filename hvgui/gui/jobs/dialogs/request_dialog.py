@@ -1,6 +1,7 @@
 """The dialog of a `RequestJob`: its form at the left, and its answer, one picture and one graph at the right."""
 
 from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Any
 
 from PySide6.QtWidgets import QWidget
 
@@ -16,6 +17,9 @@ from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, PictureArea
 from hvgui.requests.core.request import Request
 
+if TYPE_CHECKING:
+    from hvgui.gui.jobs.vm_table.stage import TableStage
+
 
 class RequestDialog(JobDialog[RequestJob]):
     """Shows a `RequestJob`. `draw_picture` updates the picture from the job."""
@@ -28,7 +32,9 @@ class RequestDialog(JobDialog[RequestJob]):
         draw_picture: Callable[[], None],
         form_width: int = FORM_WIDTH,
         picture_stretch: int = 0,
+        stage: TableStage[Any] | None = None,
     ) -> None:
+        """`stage`: the table of several VMs, which brings its own graph."""
         area = PictureArea()
         super().__init__(form.context, job, form, area, form_width)
         self.form = form
@@ -38,9 +44,10 @@ class RequestDialog(JobDialog[RequestJob]):
         """Only the dialog that has sent the job selects what it creates, and only once."""
         self.right_side = right_side = QWidget(area.viewport())
         picture.setParent(right_side)
-        self.graph = JobGraph(job, right_side)
+        self.graph = JobGraph(job, right_side) if stage is None else stage.graph
+        self._stage = stage
         self._picture_stretch = picture_stretch
-        self.column = vbox((picture, picture_stretch), (self.graph, 1), margins=0, spacing=8)
+        self.column = vbox((picture, picture_stretch), (stage or self.graph, 1), margins=0, spacing=8)
         self.column.addStretch(0)
         right_side.setLayout(self.column)
         area.set_content(right_side)
@@ -70,17 +77,21 @@ class RequestDialog(JobDialog[RequestJob]):
     def draw(self) -> None:
         self._select_created()
         self._draw_picture()
-        self.graph.show_views(self.job.views())
-        self.graph.show_space(*self.job.space(), self.job.vms or None)
+        self.draw_graph()
         self._share_height()
         self.form.show_steps(self.job.steps())
 
+    def draw_graph(self) -> None:
+        """Update what is below the picture."""
+        self.graph.show_views(self.job.views())
+        self.graph.show_space(*self.job.space(), self.job.vms or None)
+
     def _share_height(self) -> None:
         """Without a graph, a picture that can grow gets all the room, and any other stays at the top."""
-        has_graph = self.graph.view is not None
+        has_graph = self.graph.view is not None or self._stage is not None
         if has_graph and self.content_height is not None:
             self.content_height.use_full_size()
-        self.column.setStretchFactor(self.graph, int(has_graph))
+        self.column.setStretchFactor(self._stage or self.graph, int(has_graph))
         self.column.setStretch(self.column.count() - 1, int(not has_graph and not self._picture_stretch))
 
     def _select_created(self) -> None:

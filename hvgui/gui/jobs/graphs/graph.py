@@ -51,6 +51,7 @@ class JobGraph(QWidget):
         self._views: Sequence[GraphView] = ()
         self._buttons_basis: object = None
         """What the buttons were fitted to. Most frames don't change it."""
+        self._pages: dict[GraphView, QWidget] = {}
         self.view: GraphView | None = None
         self.buttons: dict[str, QPushButton] = {}
         """By the name of their view."""
@@ -75,7 +76,14 @@ class JobGraph(QWidget):
         self._space_title.hide()
         top_row = hbox(self._button_row, spring(), (self.limit, 99), spacing=12)
         parts = (top_row, self._space_title, self.space, (self.charts, 1), self.note)
-        self.setLayout(vbox(*parts, margins=0, spacing=_SPACING))
+        self._column = vbox(*parts, margins=0, spacing=_SPACING)
+        self.setLayout(self._column)
+
+    def add_page(self, name: str, title: str, page: QWidget) -> None:
+        """Offer a widget in place of the graph, by a button behind those of the views."""
+        self._pages[GraphView(name, title, Quantity.BYTES, list)] = page
+        page.hide()
+        self._column.addWidget(page, 1, Qt.AlignmentFlag.AlignTop)
 
     def keep_large(self) -> None:
         """Give even a single lane the height of a dialog's main graph. Two lanes can need more."""
@@ -97,13 +105,17 @@ class JobGraph(QWidget):
 
     def show_views(self, views: Sequence[GraphView], bands: Sequence[ShadedBand] = ()) -> None:
         """Offer these views, and draw one. `bands` are shown in any of them."""
+        views = (*views, *self._pages)
         by_name = {view.name: view for view in views}
         view = self.view = by_name.get(self._selected) or next(iter(views), None)
         self._views = views
         self._offer(views)
-        self.charts.setVisible(view is not None)
+        is_shown = {page: one is view for one, page in self._pages.items()}
+        is_shown[self.charts] = view is not None and view not in self._pages
+        for widget in sorted(is_shown, key=is_shown.__getitem__):  # Both at once would make the dialog grow.
+            widget.setVisible(is_shown[widget])
         self.note.setVisible(view is not None and bool(view.note))
-        if view is None:
+        if view is None or view in self._pages:
             self.limit.hide()
             return
         self.note.setText(view.note)

@@ -66,8 +66,13 @@ class TableStage[K: Hashable](QWidget):
         views: Sequence[GraphView],
         words: JobWords,
         size_of: Callable[[K], float] = lambda _: 0.0,
+        *,
+        is_measured: bool = False,
     ) -> None:
-        """Show the job as it is now. `views` are those of the whole job, and `size_of` tells what a VM has to write."""
+        """Show the job as it is now. `views` are those of the whole job, and `size_of` tells what a VM has to write.
+
+        `is_measured`: the views have the one line that the polls of a real series give, which stays whole.
+        """
         job = self._job
         courses = {course.name if job.creates_vms else course.vm: course for course in list_courses(job, words)}
         parts = {part.vm_name if job.creates_vms else part.vm: part for part in job.parts}
@@ -86,7 +91,7 @@ class TableStage[K: Hashable](QWidget):
             for key in [*taking_part, *keys][:1]:
                 self.table.select(key)
         shown = self.table.current_key
-        if shown is not None:
+        if shown is not None and not is_measured:
             number = keys.index(shown)
             row = row_of(number)
             course = None if row.reason else courses.get(course_key(number))

@@ -1,5 +1,7 @@
 """Names from a pattern, locations for disks, and the request that a clone's draft results in."""
 
+import dataclasses
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -16,10 +18,10 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.import_vm.choices import node_choices
 from hvgui.gui.features.vms.import_vm.names import first_free, names_of
 from hvgui.gui.features.vms.import_vm.places import place_options
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlan, CopyPlanning, Guids
+from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlan, CopyPlanning, CopyTarget, Guids
 from hvgui.gui.widgets.host_rating import target_row
 from hvgui.requests.balancing.host_rating import HostRatings
-from hvgui.requests.core.problems import is_unknown
+from hvgui.requests.core.problems import blockers, is_unknown
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.engine.engine_world import Lab
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
@@ -81,8 +83,37 @@ def test_copies_are_planned_one_after_another() -> None:
     # The IDs are generated once, so editing the form requests the same VMs.
     assert _plan(cluster, draft, guids).requests == plan.requests
     too_many = _plan(cluster, CopyChoices((cluster.vms[VM],), names_of("E###", 200), place=StoragePlace(VOLUME1)))
-    assert not too_many.requests
-    assert "no-room" in {one.code for one in too_many.blockers}
+    assert 0 < len(too_many.requests) == 200 - len(too_many.left_out)
+    assert {one.code for copy in too_many.left_out for one in blockers(copy.problems)} == {"no-room"}
+
+
+def _targets(plan: CopyPlan) -> dict[str, tuple[int, int]]:
+    return {copy.vm.name: (copy.vm.owner, copy.vm.disks[0].volume) for copy in plan.copies}
+
+
+def test_copies_spread_over_volumes_around_the_rows_of_the_user() -> None:
+    """Volume1 has room for one more copy, and Volume2 for two."""
+    cluster = cluster_with(guest_of(0, 200), guest_of(1, 500), guest_of(2, 500, VOLUME2))
+    choices = CopyChoices((cluster.vms[VM],), names_of("C#", 4), place=StoragePlace(VOLUME2))
+    in_one = _plan(cluster, choices)
+    assert ([copy.vm.name for copy in in_one.left_out], in_one.is_best_for_each_better) == (["C3", "C4"], True)
+    assert in_one.left_out[0].reason == "It needs 198 GB. Volume2 has 524 GB free, but C1 and C2 take 396 GB."
+
+    pinned = {3: CopyTarget(NodeId(0), StoragePlace(VOLUME1))}
+    steered = _plan(cluster, dataclasses.replace(choices, is_best_for_each=True, unticked={0}, pinned=pinned))
+    assert [volume for _, volume in _targets(steered).values()] == [VOLUME2, VOLUME2, VOLUME1]
+    assert (_targets(steered)["C4"], steered.left_out, steered.rows[0].copy) == ((0, VOLUME1), (), None)
+
+
+def test_copies_keep_their_targets_while_others_become_better() -> None:
+    cluster = cluster_with(guest_of(0, 20))
+    choices = CopyChoices((cluster.vms[VM],), names_of("C#", 2), place=StoragePlace(VOLUME2), is_best_for_each=True)
+    first = _plan(cluster, choices)
+    cluster.put(replace(guest_of(1, 300, VOLUME2), owner=first.copies[1].vm.owner, assigned_bytes=16 * GIB))
+    assert _targets(_plan(cluster, choices)) != _targets(first)
+    planning = CopyPlanning(choices, cluster, Guids(), earlier=first.copies)
+    list(planning.steps())
+    assert _targets(planning.plan) == _targets(first)
 
 
 @pytest.mark.quick_cases("article-lab-TEST01")

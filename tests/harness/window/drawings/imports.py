@@ -24,21 +24,21 @@ def drawn_pairs(dialog: JobDialog) -> Iterator[Pair]:
 
 def _of_list(dialog: JobDialog, vms: dict[str, VirtualMachine]) -> Iterator[Pair]:
     job = dialog.job
-    tree = dialog.graphs.vm_list.tree
-    if not tree.isVisible():
+    if dialog.graphs.rows is None or not dialog.graphs.rows.table.isVisible():
         return
-    copies = job.draft.plan.copies
-    yield Pair("the number of new VMs", tree.topLevelItemCount(), len(copies))
-    for item, copy in zip(map(tree.topLevelItem, range(tree.topLevelItemCount())), copies, strict=False):
-        yield Pair("the name of a new VM", item.text(0), copy.vm.name)
-        vm = vms.get(copy.vm.name)
-        if vm is None:
+    rows = dialog.graphs.rows.table.rows()
+    yield Pair("the number of new VMs", len(rows), len(job.draft.plan.rows))
+    for row in rows:
+        if job.phase is JobPhase.DONE:
+            yield Pair("the status of a new VM", not row.reason, row.name in vms)
+        vm = vms.get(row.name)
+        if vm is None or row.reason:
             continue
-        yield Pair("the node of a new VM", item.text(1), job.cluster.nodes[vm.owner].name)
+        if not job.cluster.is_standalone:
+            yield Pair("the node of a new VM", row.target.split(", ")[0], job.cluster.nodes[vm.owner].name)
         if not vm.snapshots and not vm.is_running:  # A guest's disks grow.
-            yield Pair("the size of a new VM", item.text(2), format_bytes(sum(disk.file_bytes for disk in vm.disks)))
-        if job.phase is JobPhase.DONE and job.draft.plan.choices.then_start == vm.is_running:
-            yield Pair("the status of a new VM", item.text(3), "Started" if vm.is_running else "Added")
+            size = format_bytes(sum(disk.file_bytes for disk in vm.disks))
+            yield Pair("the size of a new VM", row.cells[0].text, size)
 
 
 def _of_identities(dialog: JobDialog, vms: dict[str, VirtualMachine]) -> Iterator[Pair]:
@@ -46,7 +46,7 @@ def _of_identities(dialog: JobDialog, vms: dict[str, VirtualMachine]) -> Iterato
     sides = [(pair.original, [row.old for row in pair.rows]), (pair.copy, [row.new for row in pair.rows])]
     for side, (card, values) in zip(("original", "copy"), sides, strict=True):
         vm = vms.get(card.name)
-        if vm is None or not card.exists or card.is_export or card.vm_count > 1:
+        if vm is None or not card.exists or card.is_export:
             continue
         if card.node:
             yield Pair(f"the node of the {side}", card.node, dialog.job.cluster.nodes[vm.owner].name)

@@ -1,8 +1,9 @@
-"""The moves of Move storage, which need their room together, and the ways on if they lack it."""
+"""The moves of Move storage, and the ways on if they lack room."""
 
 import dataclasses
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from itertools import islice
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -10,18 +11,37 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.jobs.draft import Alternative, CheckedRequest, Draft, Ladder
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.jobs.draft import Alternative, Draft, Ladder
+from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.storage.volume_choice import VolumeOption, other_volumes
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfRoom, LackOfSpace
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.moved_parts import VmPart
 from hvgui.requests.migration.storage_migration import MoveStorage
 
 
+class MoveRow(NamedTuple):
+    """What the table says of one of several VMs."""
+
+    name: str
+    size: str
+    target: str = ""
+    reason: str = ""
+    """Why the VM stays."""
+    is_refused: bool = False
+    """Whether it stays although it's selected."""
+    note: str = ""
+    only: tuple[VmPart, ...] = ()
+    full_place: StoragePlace | None = None
+    """Where it lacks room."""
+    other_place: StoragePlace | None = None
+    """Where it would fit beside the other rows."""
+
+
 @dataclasses.dataclass(frozen=True, kw_only=True)
-class FittingVmsFix(Fix):
-    """The remedy that moves only the VMs for which the target has room."""
+class BestForEachFix(Fix):
+    """The remedy that spreads the VMs over the volumes."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -31,6 +51,10 @@ class MoveStorageDraft(Draft):
     options: tuple[VolumeOption, ...] = ()
     """Best first."""
     target: StoragePlace | None = None
+    rows: Mapping[VmId, MoveRow] = dataclasses.field(default_factory=dict)
+    """Empty for one VM."""
+    is_best_for_each_better: bool = False
+    """Whether fewer VMs would be left out than with the one target."""
 
     @property
     def _moves(self) -> list[MoveStorage]:
@@ -45,21 +69,19 @@ class MoveStorageDraft(Draft):
         if not self.partial_refusals:
             yield from ([self._use(option)] for option in other_volumes(self.options, self.target))
 
-    def for_all_requests(self, refusal: Problem) -> Problem:
-        option = next((option for option in self.options if option.place == self.target), None)
-        if not isinstance(refusal, LackOfSpace) or option is None or option.room_bytes is None or len(self.checks) == 1:
-            return refusal
-        return refusal.as_part_of(option.needed_bytes, option.room_bytes - option.reserved_bytes)
-
     def needed_bytes_in(self, place: StoragePlace, lack: LackOfSpace) -> int:
         """What is there already takes no more space. 0: the files can't go there."""
         del lack
         return next((option.needed_bytes for option in self.options if option.place == place), 0)
 
     def fix_for(self, cluster: Cluster, code: str) -> Fix | None:
-        """The remedy of one move knows nothing of the space that the others need."""
+        """Of several VMs, each has its own cure in its row. Only that for their common target is left."""
+        if not self.rows or not any(problem.code == code for problem in blockers(self.problems)):
+            return super().fix_for(cluster, code)
         lacks_space = any(problem.code == code and isinstance(problem, LackOfSpace) for problem in self.problems)
-        return None if lacks_space and len(self.checks) > 1 else super().fix_for(cluster, code)
+        if lacks_space and self.is_best_for_each_better:
+            return BestForEachFix(tr("Use the best volume for each"))
+        return None
 
     def ways_to_fit(self, cluster: Cluster, lack: LackOfRoom) -> Iterator[Fix]:
         del lack
@@ -69,29 +91,3 @@ class MoveStorageDraft(Draft):
             due = (move for move in moves if isinstance(move, MoveStorage))
             if not any(move.refusals(cluster) for move in due if not move.is_in_place(cluster, cluster.vms[move.vm])):
                 yield fix
-        fitting = [check for check in self.checks if not blockers(check.problems)]
-        if fitting and lacks_only_space(self.checks):
-            vm = fitting[0].request.object_name(cluster)
-            yield FittingVmsFix(
-                counted(len(fitting), "Move only {vm}, which fits", "Move the {count} VMs that fit", vm=vm)
-            )
-
-
-def lacks_only_space(checks: Sequence[CheckedRequest]) -> bool:
-    """Return whether nothing but space refuses any of the moves."""
-    return all(isinstance(problem, LackOfSpace) for check in checks for problem in blockers(check.problems))
-
-
-def find_lacks(needed_bytes: Mapping[VmId, int], target: VolumeOption) -> dict[VmId, LackOfSpace]:
-    """Return a refusal for each VM to which the ones before it leave no room."""
-    if target.room_bytes is None or not target.missing_bytes:
-        return {}
-    free_bytes = target.room_bytes - target.reserved_bytes
-    text = tr("{place} has no room for all of them.", place=target.name)
-    lacks = {}
-    for vm, size_bytes in needed_bytes.items():
-        if size_bytes <= max(0, free_bytes):
-            free_bytes -= size_bytes
-        else:
-            lacks[vm] = LackOfSpace("no-room", text, needed_bytes=size_bytes, free_bytes=free_bytes, place=target.place)
-    return lacks

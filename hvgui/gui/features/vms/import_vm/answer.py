@@ -75,9 +75,13 @@ def _while_drafting(job: ImportJob) -> Brief:
     if draft.plan.blockers:
         return refusal_brief(draft.plan)
     if not draft.plan.copies:
-        formats = tr("It can be of hvgui or Hyper-V, an OVF or OVA file, a libvirt domain or a list of Proxmox VE.")
-        return Brief(tr("Select a VM or an export."), Rating.IN_PROGRESS, outcome=formats)
+        return Brief(draft.obstacle, NEUTRAL) if draft.plan.rows else _without_source()
     return _from_forecast(job)
+
+
+def _without_source() -> Brief:
+    formats = tr("It can be of hvgui or Hyper-V, an OVF or OVA file, a libvirt domain or a list of Proxmox VE.")
+    return Brief(tr("Select a VM or an export."), Rating.IN_PROGRESS, outcome=formats)
 
 
 def _from_forecast(job: ImportJob) -> Brief:

@@ -25,8 +25,7 @@ _RADIUS = 7
 _ICON_PIXELS = 16
 _BAR_HEIGHT = 7
 _HEADROOM = 8
-"""Above the cards, for the tab of a folder and the edges of a stack."""
-_MAX_CARDS_BEHIND = 2
+"""Above the cards, for the tab of a folder."""
 _MIN_PIPE_WIDTH = 28
 _MAX_PIPE_WIDTH = 150
 _DOT_DISTANCE = 22
@@ -193,9 +192,6 @@ class ImportCards(PaintedChart):
         edge = inks.border
         if not card.exists or tone is Rating.IN_PROGRESS:
             edge = inks.tone(tone)
-        for depth in range(min(card.vm_count - 1, _MAX_CARDS_BEHIND), 0, -1):
-            rise = depth * _HEADROOM / _MAX_CARDS_BEHIND
-            box(painter, frame.adjusted(2 * rise, -rise, -2 * rise, -rise), _RADIUS, inks.card, edge)
         if card.is_export:
             painter.setPen(line_pen(inks.muted))
             painter.setBrush(inks.page)
@@ -208,8 +204,6 @@ class ImportCards(PaintedChart):
         _paint_icon(painter, line.left(), line, card.drawing)
         line = line.adjusted(_ICON_PIXELS + _GAP, 0, 0, 0)
         name = card.name
-        if card.vm_count > 1:
-            name = tr("{names} and {count} more", names=name, count=card.vm_count - 1)
         # Beside a long name, the icon and the tooltip tell the state.
         room = line.width() - text_width(inks.bold, name) - _GAP
         state = next((text for text in (card.state_and_node, card.state) if text_width(inks.body, text) <= room), "")

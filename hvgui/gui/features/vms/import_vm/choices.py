@@ -25,7 +25,7 @@ def node_choices(cluster: Cluster, plan: CopyPlan) -> list[Choice[NodeId | None]
 
 
 def _best_node_text(cluster: Cluster, plan: CopyPlan) -> str:
-    if len(plan.copies) > 1:
+    if len(plan.rows) > 1:
         return tr("Best nodes")
     if plan.targets and plan.targets[0].is_suitable:
         template = "{node} (not checked)" if is_doubted(cluster, plan.targets[0]) else "{node} (best)"

@@ -87,8 +87,6 @@ class IdCard(NamedTuple):
     exists: bool = True
     """False until its files are complete, and once it's deleted."""
     is_export: bool = False
-    vm_count: int = 1
-    """How many VMs are in its stack."""
 
     @property
     def state_and_node(self) -> str:
@@ -126,7 +124,6 @@ class ShownCopy:
         new_vms = job.new_vms
         remaining = (row for row, new in enumerate(new_vms) if not new.part.phase.can_be_tried_again)
         row = next(remaining, 0) if selected_row is None else selected_row
-        self._is_one_selected = selected_row is not None
         copies = job.draft.plan.copies
         self._plan = copies[row] if copies else None
         self._new = new_vms[row] if new_vms else None
@@ -139,19 +136,7 @@ class ShownCopy:
         """The original as the cluster has it now. None once it's gone, and for an export."""
 
     def pair(self) -> CardPair:
-        """Return what the cards show. The heading and the bar of a stack are about all its VMs."""
-        pair = self.pair_alone()
-        given_up_count = sum(part.phase.can_be_tried_again for part in self._job.parts)
-        count = len(self._job.draft.plan.copies) - given_up_count
-        if count <= 1 or self._is_one_selected:
-            return pair
-        pair = pair._replace(copy=self._card_of_stack(pair.copy)._replace(vm_count=count))
-        if self._job.parts.have_active and not pair.disk_note:
-            return pair._replace(copied_share=self._job.copied_share, is_copying=True)
-        return pair
-
-    def pair_alone(self) -> CardPair:
-        """Return the cards as if the job had only this VM."""
+        """Return what the cards show."""
         if self._plan is None and self._new is None:
             return empty_pair()
         share, note = self._copied_share_or_note()
@@ -283,9 +268,8 @@ class ShownCopy:
         name = source.name if source is not None and source.name else tr("Original")
         if not self._is_from_export:
             return IdCard(name, tr("Deleted") if source else "", (Kind.VM.icon, Ink.MUTED), exists=False)
-        count = max(1, len(self._job.draft.plan.choices.sources))
         files = _files_of(self._source)
-        return IdCard(name, tr("Export"), ("folder", Ink.TEXT), files=files, is_export=True, vm_count=count)
+        return IdCard(name, tr("Export"), ("folder", Ink.TEXT), files=files, is_export=True)
 
     def _copy_card(self) -> IdCard:
         finished = None if self.is_copying else self.vm
@@ -293,16 +277,6 @@ class ShownCopy:
         if self.is_being_generalized:
             card = card._replace(state=tr("Being generalized"), node="")
         return card
-
-    def _card_of_stack(self, top: IdCard) -> IdCard:
-        """Return the card with a state and a node that hold for all VMs of the stack, or else with a count."""
-        if not self._is_before_the_job:
-            return _card_of_sent_stack(self._job, top)
-        copies = self._job.draft.plan.copies
-        refused_count = sum(bool(blockers(copy.problems)) for copy in copies)
-        if refused_count in (0, len(copies)):
-            return top
-        return top._replace(state=tr("{count} can't be added", count=refused_count), drawing=_REFUSED)
 
     def _unfinished_card(self) -> IdCard:
         if self._new is not None and self._is_gone:
@@ -393,27 +367,10 @@ class ShownCopy:
 def list_new_ids(job: ImportJob) -> Iterator[str]:
     """Yield a sentence for each new VM with the IDs that it has got or will get, as far as they are known."""
     for number in range(len(job.new_vms or job.draft.plan.copies)):
-        pair = ShownCopy(job, number).pair_alone()
+        pair = ShownCopy(job, number).pair()
         new_rows = (row for row in pair.rows if row.new and row.change in (IdChange.NEW, IdChange.COMING))
         if ids := "; ".join(f"{row.caption} {row.new}" for row in new_rows):
             yield tr("New IDs of {vm}: {ids}.", vm=pair.copy.name, ids=ids)
-
-
-def _card_of_sent_stack(job: ImportJob, top: IdCard) -> IdCard:
-    remaining = [new for new in job.new_vms if not new.part.phase.can_be_tried_again]
-    finished = list(filter(None, (_finished_copy(job.cluster, new) for new in remaining)))
-    if not finished:
-        return top
-    if len(finished) < len(remaining) and job.parts.have_active:
-        state = tr("{count} of {all} copied", count=len(finished), all=len(remaining))
-        return top._replace(state=state, node="", drawing=_COMING, exists=False)
-    if len(finished) < len(remaining) or len({vm.state for vm in finished}) > 1:
-        state = tr("{count} of {all} running", count=sum(vm.is_running for vm in finished), all=len(remaining))
-        return top._replace(state=state, node="", drawing=(Kind.VM.icon, Ink.TEXT), exists=True)
-    node_count = len({vm.owner for vm in finished})
-    if top.node and node_count > 1:
-        return top._replace(node=tr("{count} nodes", count=node_count))
-    return top
 
 
 def _finished_copy(cluster: Cluster, new: ImportedVm) -> VirtualMachine | None:

@@ -297,13 +297,12 @@ class SourceField(QWidget):
 
     @property
     def has_notable_contents(self) -> bool:
-        """Whether the contents have more than one VM, or something that was wrong or had to be assumed."""
+        """Whether the contents have something that was wrong or had to be assumed."""
         if self.scan is None or self.is_example:
             return False
-        if len(self.scan.machines) != 1 or self.scan.problems:
+        if not self.scan.machines or self.scan.problems:
             return True
-        export = self.scan.machines[0]
-        return bool(file_problems(export) or export.assumed)
+        return any(file_problems(export) or export.assumed for export in self.scan.machines)
 
     def why_nothing(self) -> str:
         """Return why there is no source. Empty if there is one, or if nothing has been entered yet."""
