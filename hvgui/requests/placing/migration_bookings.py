@@ -7,6 +7,7 @@ from msgspec.structs import asdict, replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.vms.memory_surplus import room_bytes_on
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.requests.checks.migration.host_rules import affinity_companions
 from hvgui.requests.checks.migration.migration_checks import neighbours
@@ -64,6 +65,12 @@ class MigrationBookings:
         if refusals or not self._has_rounds:
             return refusals
         return tuple(found for found in refusals_of(request, self._second_round) if isinstance(found, LackOfMemory))
+
+    def room_bytes_on(self, node: NodeId) -> int:
+        """Return the most memory that one more migration can have on a node."""
+        first_bytes = room_bytes_on(self._under_way, node)
+        second_bytes = room_bytes_on(self._second_round, node) if self._has_rounds else first_bytes
+        return min(room_bytes_on(self.arrived, node), max(first_bytes, second_bytes))
 
     def accepts(self, request: Migration) -> bool:
         """Return whether `check` has no blockers, without the time that its warnings take."""

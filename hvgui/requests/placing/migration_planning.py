@@ -31,6 +31,8 @@ from hvgui.requests.placing.migration_bookings import (
 from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, plan_one, request_for
 from hvgui.requests.placing.shortage import TargetRoom, closest_miss, shortage_text
 
+_MANY_VMS = 24
+"""With more, it takes too long to check each VM on nodes that have no room for it."""
 _Refused = Mapping[Request, tuple[Problem, ...]]
 
 
@@ -86,6 +88,7 @@ class _Attempt:
         self.booked: dict[VmId, PlannedMigration] = {}
         """In the order of moving."""
         self.staying: dict[VmId, PlannedMigration] = {}
+        self.skips_full_nodes = len(choices.vms) > _MANY_VMS
 
     @property
     def targets(self) -> dict[VmId, NodeId]:
@@ -119,7 +122,8 @@ class _Attempt:
             return
         choices = replace(self._choices, target=node, pinned={})
         bookings = self.bookings
-        for move in plan_one(choices, bookings.arrived, self._check, vm, self._shares, None, bookings.must_wait):
+        among = self._nodes_with_room(vm) if node is None and self.skips_full_nodes else None
+        for move in plan_one(choices, bookings.arrived, self._check, vm, self._shares, None, bookings.must_wait, among):
             if move is not None and move.request is not None and not move.is_blocked:
                 self.staying.pop(vm, None)
                 self.booked[vm] = move
@@ -127,6 +131,18 @@ class _Attempt:
             elif move is not None:
                 self.staying[vm] = move
             yield None
+
+    def _nodes_with_room(self, vm: VmId) -> set[NodeId] | None:
+        """Return the nodes that may have room for a VM. If none has, the check of the roomiest says what is lacking."""
+        cluster = self.bookings.arrived
+        record = cluster.vms.get(vm)
+        if record is None or not record.is_running:
+            return None
+        others = (node.id for node in cluster.nodes.values() if node.id != record.owner and node.takes_vms)
+        room = {node: self.bookings.room_bytes_on(node) for node in others}
+        least_bytes = min(record.needed_bytes, record.memory.settings.startup_bytes)
+        roomy = {node for node in room if least_bytes <= room[node]}
+        return roomy or ({max(room, key=room.__getitem__)} if room else None)
 
     def _check(self, request: Migration) -> tuple[Problem, ...]:
         return self._refused.get(request) or self.bookings.check(request)
@@ -145,6 +161,8 @@ class _JointPlanning:
         self._vms = choices.ticked
         self._pinned = {vm: choices.pinned[vm] for vm in self._vms if vm in choices.pinned}
         self._best = self._new_attempt()
+        if cluster.sources.is_recorded:
+            self._best.skips_full_nodes = False  # A node may only be full by a guess, which refuses nothing.
         self._refusals_alone: dict[tuple[VmId, NodeId], tuple[Problem, ...]] = {}
 
     def search(self, earlier: Mapping[VmId, NodeId]) -> Iterator[None]:

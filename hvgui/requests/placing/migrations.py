@@ -1,6 +1,6 @@
 """The choices of a migration, and the plan for one VM: its target, or why it has none."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 import msgspec
@@ -128,8 +128,12 @@ def plan_one(
     shares: dict[NodeId, float],
     earlier_target: NodeId | None,
     must_wait: Callable[[Migration], bool] = lambda _: False,
+    among: Collection[NodeId] | None = None,
 ) -> Iterator[PlannedMigration | None]:
-    """Yield None after each check, and then the plan of one VM. `check` knows what other VMs have booked."""
+    """Yield None after each check, and then the plan of one VM.
+
+    `check` knows what other VMs have booked. `among`: the only nodes that are worth a check.
+    """
     if vm not in world.vms:
         gone = Problem("no-such-vm", "This virtual machine is no longer in the cluster.", "Close the dialog.")
         yield PlannedMigration(vm, None, (gone,))
@@ -138,7 +142,9 @@ def plan_one(
         problems = check(request)
         yield PlannedMigration(vm, request, problems, waits=not blockers(problems) and must_wait(request))
     else:
-        ranked = _ranked(world, vm, shares)
+        ranked = list(among) if among is not None and len(among) == 1 else _ranked(world, vm, shares)
+        if among is not None:
+            ranked = [node for node in ranked if node in among]
         earlier_first = sorted(ranked, key=lambda node: node != earlier_target)
         yield from _planned_to_best(choices, world, check, vm, earlier_first, must_wait)
 

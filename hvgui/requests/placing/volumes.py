@@ -35,9 +35,9 @@ class PlannedPlace(NamedTuple):
 
     place: StoragePlace
     lack: LackOfSpace | None = None
-    """Its message names the other VMs that have taken its room."""
+    """The refusal, which names the other VMs that have taken its room."""
     reason: str = ""
-    """The same for the VM's row."""
+    """The refusal's sentence for the VM's row."""
 
 
 def volumes_for_each(cluster: Cluster, nodes: Iterable[NodeId]) -> dict[NodeId, list[StoragePlace]]:
@@ -86,6 +86,12 @@ def left_to_spare[Key](
         if one.lack is None and one.place in spare:
             spare[one.place] -= files[vm].needed_bytes[one.place]
     return spare
+
+
+def place_to_spare(needed_bytes: Mapping[StoragePlace, int], spare: Mapping[StoragePlace, int]) -> StoragePlace | None:
+    """Return the roomiest volume that can take a VM beside the other rows, and keeps its margin."""
+    left = {place: spare[place] - size for place, size in needed_bytes.items() if size <= spare.get(place, -1)}
+    return max(left, key=left.__getitem__, default=None)
 
 
 def _place_with_margins[Key](

@@ -12,10 +12,11 @@ from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.imports.copy_plan import CopyChoices
+from hvgui.exchange.imports.copy_planning import CopyPlanning, Guids
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.refused_plan import refusal_of
 from hvgui.gui.features.vms.import_vm import job as import_job
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.gui.features.vms.memory.draft import check_changes, draft_of
 from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.jobs.refusals.cure_search import CureSearch

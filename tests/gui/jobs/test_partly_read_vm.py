@@ -5,12 +5,12 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot_cards
-from hvgui.gui.features.storage.move_storage.job import moved_bytes
 from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.storage import disk_size_text
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.checks.storage.volume_choice import volume_options
+from hvgui.requests.migration.moved_bytes import moved_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage, relocation
 from hvgui.requests.migration.volume_evacuation import stored_bytes, stored_bytes_by_place
 from hvgui.requests.storage.disks import AddDisks

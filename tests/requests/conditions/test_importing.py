@@ -15,10 +15,11 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.engine.saving import saved_world
+from hvgui.exchange.imports.copy_plan import CopyChoices
+from hvgui.exchange.imports.copy_planning import CopyPlanning, Guids
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
 from hvgui.gui.features.vms.import_vm.answer import refusal_brief
 from hvgui.gui.features.vms.import_vm.job import draft_of
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.lab.forecasts.judge import judge
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for

@@ -10,7 +10,6 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.gui.commands.step_failures import list_step_failures
 from hvgui.gui.features.health.page import HealthPage
-from hvgui.gui.features.storage.move_storage.job import moved_bytes
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.lanes.stretches import LaneStage
 from hvgui.gui.jobs.phase import JobPhase
@@ -18,6 +17,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptResult
+from hvgui.requests.migration.moved_bytes import moved_bytes
 from hvgui.requests.vms.lifecycle import SaveVm
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.window.table_rows import tick_only

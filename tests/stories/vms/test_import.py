@@ -246,7 +246,7 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     assert any("Copy the virtual machine" in made.statements() for made in app.window.context.sent_requests)
     press(qtbot, dialog, "again")
     _says(qtbot, dialog, "will be on")
-    assert label_text(form, "copy names") == "COPY3, COPY4"
+    assert [row.name for row in table.rows()] == ["COPY3", "COPY4"]
 
 
 @pytest.mark.thorough
@@ -525,8 +525,10 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
         _refuses(qtbot, dialog, said)
         assert label_text(form, "copy name problem").startswith("Enter ")
     form.name.value, form.count.value, form.node.value = "MANY###", 300, NodeId(0)
-    _refuses(qtbot, dialog, "44 of 300 can't be added.")
-    assert "All 256 MAC addresses of NODE1" in dialog.answer.brief.sentence
+    qtbot.waitUntil(lambda: len(dialog.job.draft.plan.left_out) == 44)
+    dialog.redraw()
+    assert dialog.job.verb == "&Import 256 VMs"
+    assert "All 256 MAC addresses of NODE1" in dialog.graphs.rows.table.rows()[-1].reason
     assert str(exports) in _pick(qtbot, dialog, "VM01")
     assert source.original == 1
     dialog.reject()

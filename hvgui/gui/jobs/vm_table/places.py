@@ -1,6 +1,6 @@
 """The volumes in the menu of a row, and the cure of a row whose files find no room."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
@@ -21,12 +21,6 @@ def place_targets(options: Iterable[VolumeOption]) -> Iterator[TargetOption[Stor
         if option.room_bytes is not None:
             text = tr("{place}, {size} free", place=option.name, size=format_bytes(option.room_bytes))
         yield TargetOption(option.place, text, option.obstacle)
-
-
-def place_to_spare(needed_bytes: Mapping[StoragePlace, int], spare: Mapping[StoragePlace, int]) -> StoragePlace | None:
-    """Return the roomiest volume that can take a VM beside the other rows, and keeps its margin."""
-    left = {place: spare[place] - size for place, size in needed_bytes.items() if size <= spare.get(place, -1)}
-    return max(left, key=left.__getitem__, default=None)
 
 
 def cure_for_space(

@@ -7,9 +7,10 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.new_checkpoint import with_new_checkpoint
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.imports.copy_plan import CopyChoices
+from hvgui.exchange.imports.copy_planning import CopyPlanning, Guids
 from hvgui.exchange.recording.live_readings import FileWork
 from hvgui.gui.features.vms.import_vm.job import ImportJob, draft_of
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.written import PlannedWrite
 from hvgui.requests.checks.vms.new_vm_checks import files_bytes

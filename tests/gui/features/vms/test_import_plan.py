@@ -15,10 +15,11 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.samples import sample
+from hvgui.exchange.imports.copy_plan import CopyChoices, CopyPlan, CopyTarget
+from hvgui.exchange.imports.copy_planning import CopyPlanning, Guids
 from hvgui.gui.features.vms.import_vm.choices import node_choices
 from hvgui.gui.features.vms.import_vm.names import first_free, names_of
 from hvgui.gui.features.vms.import_vm.places import place_options
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlan, CopyPlanning, CopyTarget, Guids
 from hvgui.gui.widgets.host_rating import target_row
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.problems import blockers, is_unknown

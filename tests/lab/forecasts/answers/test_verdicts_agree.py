@@ -35,6 +35,8 @@ from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.samples import sample
+from hvgui.exchange.imports.copy_plan import CopyChoices
+from hvgui.exchange.imports.copy_planning import CopyPlanning, Guids
 from hvgui.exchange.tables.sized_lab import build_sized_lab
 from hvgui.exchange.tables.sizing import calculate_sizing, propose_node_count
 from hvgui.exchange.tables.sizing_plan import NewNodes, SizingPlan
@@ -43,7 +45,6 @@ from hvgui.gui.details.failure_forecast import failure_forecast_of
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
 from hvgui.gui.features.health.what_if.answer import badness_of
 from hvgui.gui.features.overview.top_line import assess as overview_verdicts
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.lab.forecasts.forecast import forecast, forecast_of
 from hvgui.lab.forecasts.judge import judge
 from hvgui.lab.forecasts.nodes.balancing import plan_balance, request_for_move

@@ -228,8 +228,12 @@ def test_copy_that_does_not_fit_extends_its_volume(qtbot, furnished):
     app = furnished(replace(record, volumes=(replace(record.volumes[0], used_bytes=604 * GIB),)))
     dialog = _open(app, "file.import-vm")
     dialog.form["copy count"].value = 3
+    _wait_for(qtbot, dialog, "3 of 3 can't be added")
+    rows = {(row.reason, row.cure.label) for row in dialog.graphs.rows.table.rows()}
+    assert rows == {("It needs 604 GB, and Volume1 has 420 GB free.", "Extend...")}
+    dialog.form["copy count"].value = 1
     _wait_for(qtbot, dialog, "Volume1 has too little space")
-    qtbot.waitUntil(lambda: dialog.refusal.bars.candidates == [("Volume1", 3 * 604 * GIB, 420 * GIB)])
+    qtbot.waitUntil(lambda: dialog.refusal.bars.candidates == [("Volume1", 604 * GIB, 420 * GIB)])
     _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Extend Volume1...")
 
 

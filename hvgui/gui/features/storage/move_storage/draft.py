@@ -30,13 +30,13 @@ class MoveRow(NamedTuple):
     reason: str = ""
     """Why the VM stays."""
     is_refused: bool = False
-    """Whether it stays although it's selected."""
+    """Whether the VM stays although it's selected."""
     note: str = ""
     only: tuple[VmPart, ...] = ()
     full_place: StoragePlace | None = None
-    """Where it lacks room."""
+    """Where the VM lacks room."""
     other_place: StoragePlace | None = None
-    """Where it would fit beside the other rows."""
+    """Where the VM would fit beside the other rows."""
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)

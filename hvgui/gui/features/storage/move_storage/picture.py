@@ -19,13 +19,14 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_space_unread, known_room, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_percent
-from hvgui.gui.features.storage.move_storage.job import MoveStorageJob, moved_bytes
+from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
 from hvgui.requests.core.request import vm_name
+from hvgui.requests.migration.moved_bytes import moved_bytes
 
 _MAX_BARS = 2
 

@@ -24,10 +24,10 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.imports.copy_plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.graphs import space_change
 from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownCopy
 from hvgui.gui.features.vms.import_vm.job import ImportJob, place_of
-from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
 from hvgui.gui.jobs.answers.sentences import with_explanations, without_duration

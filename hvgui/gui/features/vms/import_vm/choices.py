@@ -3,7 +3,7 @@
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.network.switches import possible_switches
 from hvgui.cluster.values.ids import NetworkId, NodeId
-from hvgui.gui.features.vms.import_vm.plan import CopyPlan
+from hvgui.exchange.imports.copy_plan import CopyPlan
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice

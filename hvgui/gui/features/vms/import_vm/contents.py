@@ -21,11 +21,11 @@ from hvgui.cluster.rules.storage.base_images import images_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.configuration import file_key
+from hvgui.exchange.imports.copy_plan import file_problems
 from hvgui.exchange.imports.found_vms import SOURCES, FoundDisk, FoundVm, ImportRefusedError, ScanResult
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.features.vms.import_vm.example_export import read_example
-from hvgui.gui.features.vms.import_vm.plan import file_problems
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr

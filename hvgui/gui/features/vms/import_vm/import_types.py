@@ -2,8 +2,8 @@
 
 import enum
 
+from hvgui.exchange.imports.copy_plan import CopyChoices
 from hvgui.gui.features.vms.import_vm.job import ImportJob
-from hvgui.gui.features.vms.import_vm.plan import CopyChoices
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
 

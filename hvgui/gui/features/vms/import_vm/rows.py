@@ -6,9 +6,9 @@ from functools import partial
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.imports.copy_plan import CopyPlan, CopyRow, CopyTarget, PlannedCopy
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.import_vm.job import ImportedVm, ImportJob, place_of
-from hvgui.gui.features.vms.import_vm.plan import CopyRow, CopyTarget, PlannedCopy
 from hvgui.gui.jobs.graphs.course import JobWords
 from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.phase import JobPhase
@@ -18,6 +18,7 @@ from hvgui.gui.jobs.vm_table.stage import TableStage
 from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.storage.volume_choice import volume_options
 from hvgui.requests.checks.vms.new_vm_checks import files_bytes
@@ -35,10 +36,16 @@ class CopyRows:
         self.table.list_targets = self._list_targets
         self.table.cancel_wanted.connect(self._cancel)
         self.stage = TableStage(job, self.table)
+        self._plan: CopyPlan | None = None
+        self._by_name: list[CopyRow] = []
 
     def draw(self, views: Sequence[GraphView], words: JobWords) -> None:
         """Show the job as it is now."""
-        rows = self._job.draft.plan.rows
+        plan = self._job.draft.plan
+        if plan is not self._plan:
+            self._plan = plan
+            self._by_name = sorted(plan.rows, key=lambda row: name_key(row.name))
+        rows = self._by_name
         numbers = [row.number for row in rows]
         is_measured = self._job.written is not None
         self.stage.draw(

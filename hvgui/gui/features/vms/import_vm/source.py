@@ -14,11 +14,11 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vms.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.imports.copy_plan import Source, file_problems, vm_of
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
 from hvgui.gui.features.vms.import_export.recent_sources import recent_sources, remember_import
 from hvgui.gui.features.vms.import_vm.contents import ExportReader, check_only, checked_vms, list_contents, vm_summary
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
-from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, vm_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.tree import name_key

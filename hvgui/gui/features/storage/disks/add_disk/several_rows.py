@@ -9,13 +9,13 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.add_disk.several_draft import SeveralDisksDraft
-from hvgui.gui.jobs.vm_table.places import place_targets, place_to_spare
+from hvgui.gui.jobs.vm_table.places import place_targets
 from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.checks.storage.volume_choice import volume_options
 from hvgui.requests.core.lack_of_room import LackOfSpace
-from hvgui.requests.placing.volumes import left_to_spare, volumes_for_each
+from hvgui.requests.placing.volumes import left_to_spare, place_to_spare, volumes_for_each
 
 
 def disk_columns() -> list[Column]:

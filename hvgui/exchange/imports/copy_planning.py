@@ -2,23 +2,29 @@
 
 import uuid
 from collections.abc import Iterator, Mapping, Sequence, Set
-from dataclasses import dataclass, field
-from functools import cached_property
+from dataclasses import dataclass
 from itertools import chain, groupby
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vm_settings import NetworkAdapter, StartAction
+from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.rules.network.switches import free_macs
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, put_used_bytes
-from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.imports.copy_plan import (
+    CopyChoices,
+    CopyPlan,
+    CopyRow,
+    CopyTarget,
+    PlannedCopy,
+    Source,
+    file_problems,
+    vm_of,
+)
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
-from hvgui.gui.jobs.vm_table.places import place_to_spare
-from hvgui.gui.model.tree import name_key
 from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
 from hvgui.requests.checks.storage.folder_checks import entered_folder_problems
 from hvgui.requests.checks.vms.import_checks import import_problems, node_problems, places_with_counted_export
@@ -33,174 +39,18 @@ from hvgui.requests.checks.vms.new_vm_checks import (
 from hvgui.requests.core.placement_search import most_that_fit, place_together
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
 from hvgui.requests.findings.request_warnings import with_findings
-from hvgui.requests.placing.volumes import NewFiles, PlannedPlace, left_to_spare, plan_places, volumes_for_each
+from hvgui.requests.placing.volumes import (
+    NewFiles,
+    PlannedPlace,
+    left_to_spare,
+    place_to_spare,
+    plan_places,
+    volumes_for_each,
+)
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, copy_problem, hardware_warnings
 
 FEW_VMS = 500
 """In a cluster with more VMs, planning takes smaller steps."""
-
-Source = FoundVm | VirtualMachine
-"""A VM in an export, or a VM of this cluster."""
-
-
-def vm_of(source: Source) -> VirtualMachine:
-    """Return the record of a source."""
-    if isinstance(source, FoundVm):
-        return source.machine
-    return source
-
-
-def file_problems(export: FoundVm) -> tuple[Problem, ...]:
-    """Return the problems with a VM's files. An ID that is already in use doesn't matter for a copy."""
-    return tuple(problem for problem in export.problems if problem.code != "id-taken")
-
-
-class CopyTarget(NamedTuple):
-    """The node and the place of one copy. None: that follows the form."""
-
-    node: NodeId | None = None
-    place: StoragePlace | None = None
-
-
-@dataclass(frozen=True)
-class CopyChoices:
-    """The values of the form."""
-
-    sources: tuple[Source, ...] = ()
-    names: tuple[str, ...] = ()
-    """One name per copy of a single source. If empty, each source is imported once under its own name."""
-    restores: bool = False
-    """Whether the VMs keep their unique IDs."""
-    in_place: bool = False
-    generalised: bool = False
-    connect_anyway: bool = False
-    without_memory: bool = False
-    processors: int | None = None
-    then_start: bool = False
-    place: StoragePlace | None = None
-    """None: each disk goes where that of the original is, or was."""
-    folder: str = ""
-    """On the node's own drive. Empty: the default."""
-    networks: Mapping[str, NetworkId | None] = field(default_factory=dict)
-    node: NodeId | None = None
-    """None: the best node for each VM."""
-    shown_node: NodeId | None = None
-    """The node that the form shows as the best. It remains so until another one has more stars."""
-    is_followed: bool = False
-    is_best_for_each: bool = False
-    """Whether each copy gets the best volume, instead of `place`."""
-    is_size_assumed: bool = False
-    """If so, only the checks can tell whether a copy is refused for its size."""
-    unticked: frozenset[int] = frozenset()
-    """The numbers of the copies that aren't made."""
-    pinned: Mapping[int, CopyTarget] = field(default_factory=dict)
-
-    @property
-    def start_action(self) -> StartAction | None:
-        """The automatic start action of a VM's copy.
-
-        A copy that could be made as a real step is rehearsed and copied as that step makes it.
-        """
-        is_put_into_service = self.generalised or self.connect_anyway or self.then_start
-        if self.is_followed and not is_put_into_service:
-            return StartAction.NOTHING
-        return None
-
-
-@dataclass(frozen=True)
-class PlannedCopy:
-    """One new VM."""
-
-    original: VirtualMachine
-    vm: VirtualMachine
-    """As the cluster will have it, with its ID, MAC addresses and files."""
-    request: ImportVm | CloneVm
-    problems: tuple[Problem, ...]
-    counted_in: frozenset[StoragePlace] = frozenset()
-    """The places whose used space already has its files."""
-    number: int = 0
-    """Among all copies that the form asks for."""
-    source: Source | None = None
-    targets: tuple[Target, ...] = ()
-    """All nodes for it, the best first."""
-    lacking: PlannedPlace | None = None
-    """Where the copies that go ahead leave it no room."""
-    other_place: StoragePlace | None = None
-    """Where it would fit beside them."""
-
-    @property
-    def reason(self) -> str:
-        """Why it can't be made, for its row."""
-        if self.lacking is not None:
-            return self.lacking.reason
-        return next((refusal.message for refusal in blockers(self.problems)), "")
-
-
-class CopyRow(NamedTuple):
-    """One of the copies that the form asks for."""
-
-    number: int
-    name: str
-    size_bytes: int
-    """The room that it takes, with its memory file."""
-    copy: PlannedCopy | None
-    """None: the user has left it out."""
-
-
-@dataclass(frozen=True)
-class CopyPlan:
-    """All new VMs in the order of their requests."""
-
-    choices: CopyChoices = field(default_factory=CopyChoices)
-    copies: tuple[PlannedCopy, ...] = ()
-    """Those that go ahead. If none can, those that are refused."""
-    rows: tuple[CopyRow, ...] = ()
-    """All of them, by name."""
-    left_out: tuple[PlannedCopy, ...] = ()
-    """Those that are refused while others go ahead."""
-    is_best_for_each_better: bool = False
-    """Whether more would have room than in the one place."""
-    refusals: tuple[Problem, ...] = ()
-    """Why nothing could be planned."""
-
-    @property
-    def targets(self) -> tuple[Target, ...]:
-        """All nodes for the first VM, the best first."""
-        return self.copies[0].targets if self.copies else ()
-
-    @cached_property
-    def positions(self) -> dict[int, int]:
-        """Where each of the `copies` is among them, by its number."""
-        return {copy.number: position for position, copy in enumerate(self.copies)}
-
-    @cached_property
-    def cloned_vms(self) -> frozenset[VmId]:
-        """The originals that are in the cluster."""
-        return frozenset(copy.original.id for copy in self.copies if isinstance(copy.request, CloneVm))
-
-    @cached_property
-    def blockers(self) -> tuple[Problem, ...]:
-        """The problems that block any of the VMs."""
-        problems = list(self.refusals)
-        for copy in self.copies:
-            problems += blockers(copy.problems)
-        return tuple(dict.fromkeys(problems))
-
-    @cached_property
-    def warnings(self) -> tuple[Problem, ...]:
-        """For each kind of warning, those of the last VM that has it, which take the earlier VMs into account."""
-        warnings: list[Problem] = []
-        for copy in reversed(self.copies):
-            reported_codes = {problem.code for problem in (*warnings, *blockers(copy.problems))}
-            warnings += [problem for problem in copy.problems if problem.code not in reported_codes]
-        return tuple(warnings)
-
-    @property
-    def requests(self) -> tuple[ImportVm | CloneVm, ...]:
-        """The requests of the VMs that go ahead."""
-        if self.blockers:
-            return ()
-        return tuple(copy.request for copy in self.copies)
 
 
 class Guids:
@@ -301,7 +151,7 @@ class CopyPlanning:
 
         going = tuple(copy for copy in self._copies.values() if not blockers(copy.problems))
         refused = tuple(copy for copy in self._copies.values() if blockers(copy.problems))
-        rows = sorted(map(self._row_of, wanted), key=lambda row: name_key(row.name))
+        rows = map(self._row_of, wanted)
         left_out = refused if going else ()
         self.plan = CopyPlan(choices, going or refused, tuple(rows), left_out, self._is_best_for_each_better)
 
