@@ -19,7 +19,7 @@ from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.health.risks import accept
 from hvgui.shipped import shipped_file
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.extended
 
 
 class Timer:

@@ -20,6 +20,7 @@ _GAP_DAYS = 3
 """A reading this long after the end of the history continues it."""
 _STALE_DAYS = 30
 """A history that readings can't continue is ignored if it ended this long before the last one."""
+_CLEANUP_SHARE = 0.25
 _LEAST_SCALE = 0.9
 """A history isn't scaled down further: then some VMs were turned off, and the step in the chart is real."""
 
@@ -195,9 +196,24 @@ def volume_history(readings: Readings, volumes: Collection[str]) -> UsageHistory
 
     if len(histories) < len(volumes) and (read := _use_from_readings(readings, used_bytes)).trend is not None:
         return read
-    return _history_or_readings(
+    history = _history_or_readings(
         _continued(total, readings, used_bytes_with_history), lambda: _use_from_readings(readings, used_bytes)
     )
+    return history if readings.watched is None else _since_cleanup(history)
+
+
+def _since_cleanup(history: UsageHistory) -> UsageHistory:
+    """Forget the pace from before a cleanup that has ended it. If it returns, the watched past has its rise."""
+    trend = history.trend
+    days = history.days
+    cleanups = [row for row in range(1, len(days)) if days[row][1] < (1 - _CLEANUP_SHARE) * days[row - 1][1]]
+    if trend is None or trend.teeth is not None or not cleanups:
+        return history
+    since = days[cleanups[-1] :]
+    (first_day, first_use), (last_day, last_use) = since[0], since[-1]
+    if last_use - first_use >= trend.gain((last_day - first_day).days) / 2:
+        return history
+    return history._replace(trend=_use_from_history(dict(since), trend.source).trend)
 
 
 def allocation_history(readings: Readings) -> UsageHistory:

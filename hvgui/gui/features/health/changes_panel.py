@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QComboBox, QDateTimeEdit, QWidget
 
 from hvgui.cluster.results.brief import PENDING, Brief, Figure
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, WEEK_NS
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.model.cluster_view import ClusterView
@@ -29,7 +29,7 @@ _AGES_NS = {"Yesterday": DAY_NS, "A week ago": WEEK_NS, "30 days ago": 30 * DAY_
 _OTHER_MOMENT = "Another moment"
 _RENEW_MS = 1_000
 _MAX_OUTCOME_CHARACTERS = 160
-_ICONS = {
+_ICONS: dict[ChangeTopic, Drawing] = {
     ChangeTopic.DELETED_VM: ("trash", Rating.WARNING),
     ChangeTopic.NEW_VM: ("circle-plus", Ink.MUTED),
     ChangeTopic.PATCHED_NODE: ("download", Ink.MUTED),

@@ -1,6 +1,7 @@
 """When the pace of the last days gives a volume its days, and what that means for jobs."""
 
 import math
+from datetime import date, timedelta
 
 import pytest
 from msgspec.structs import replace
@@ -8,7 +9,7 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.past_readings import Readings
+from hvgui.cluster.records.past_readings import Readings, daily_series
 from hvgui.cluster.records.watched_past import SpaceRise, WatchedPast
 from hvgui.cluster.rules.storage.space_runway import growth_course, space_runway
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -48,7 +49,7 @@ def test_days_at_a_rise_and_the_course_that_afterward_draws(rise: SpaceRise, day
         assert growth_course(cluster, place, [days]) == pytest.approx([ROOM_GIB * GIB])
 
 
-@pytest.mark.thorough
+@pytest.mark.extended
 def test_rise_turns_no_small_job_amber() -> None:
     def ratings(record: ClusterRecord) -> list[str]:
         lab = Lab._built(record)
@@ -60,3 +61,18 @@ def test_rise_turns_no_small_job_amber() -> None:
         return [forecast.brief.rating for forecast in forecasts]
 
     assert ratings(with_rise(SpaceRise(600 * GIB, 2))) == ratings(with_rise(None))
+
+
+@pytest.mark.parametrize(("percents_since", "is_short"), [((30, 30), False), ((30,) * 9, False), ((30, 45, 60), True)])
+def test_cleanup_ends_a_pace_unless_the_volume_fills_again(percents_since: tuple[int, ...], is_short: bool) -> None:
+    record = with_rise(None)
+    volume = record.volumes[VOLUME]
+    percents = (30, 30, 30, 45, 60, 75, 90, 96, *percents_since)
+    days = [date(2026, 11, 1) + timedelta(day) for day in range(len(percents))]
+    free = {day: volume.size_bytes * (1 - percent / 100) for day, percent in zip(days, percents, strict=True)}
+    history = (
+        daily_series("volume.size.available", "volume2", free),
+        daily_series("volume.size.total", "volume2", dict.fromkeys(days, volume.size_bytes)),
+    )
+    cluster = Cluster(replace(record, readings=replace(record.readings, history=history)))
+    assert space_runway(cluster, StoragePlace(volume.id)).is_short == is_short
