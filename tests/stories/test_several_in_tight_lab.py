@@ -159,14 +159,16 @@ def test_each_vm_has_a_row_and_is_only_down_in_its_turn(qtbot, furnished) -> Non
     before = dialog.brief()
     assert before.sentence == "SQL01 will restart with too little memory"
     assert "each down for about 1 min" in before.outcome.replace("\N{NO-BREAK SPACE}", " ")
-    assert [row[0] for row in dialog.rows.table().rows] == ["RDS01", "RDS02", "RDS03", "SQL01"]
+    assert [row.name for row in dialog.rows.table.rows()] == ["RDS01", "RDS02", "RDS03", "SQL01"]
     assert not [bar for bar in dialog.findChildren(QScrollBar) if bar.isVisible() and bar.maximum()]
 
-    dialog.rows.choose(1)
+    table = dialog.rows.table
+    table.view.setCurrentIndex(table.model.index(1, 0))
     _settle(user, dialog)
     (band,) = dialog.graphs.chart.drawing.bands
-    assert (band.start_seconds, band.end_seconds) == dialog.rows.rows[1].restart
-    assert band.start_seconds == pytest.approx(dialog.rows.rows[0].restart[1])
+    (earlier,), (own,) = (row.stretches for row in table.rows()[:2])
+    assert (band.start_seconds, band.end_seconds) == pytest.approx((own.start_ns / 1e9, own.end_ns / 1e9))
+    assert band.start_seconds == pytest.approx(earlier.end_ns / 1e9)
     assert (dialog.brief().sentence, dialog.brief().figures) == (before.sentence, before.figures)
 
 

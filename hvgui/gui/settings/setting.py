@@ -5,16 +5,11 @@ from itertools import repeat
 from operator import ne
 from typing import Any, cast
 
-from PySide6.QtCore import Qt
 from PySide6.QtWidgets import (
     QAbstractSpinBox,
     QCheckBox,
     QComboBox,
-    QDoubleSpinBox,
-    QLineEdit,
-    QPlainTextEdit,
     QRadioButton,
-    QSpinBox,
     QWidget,
 )
 
@@ -24,7 +19,7 @@ from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
-from hvgui.gui.widgets.forms.choices import ChoiceButtons
+from hvgui.gui.widgets.forms.blank_fields import drop_blank_value, is_blank, make_blank
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.lists import CheckList
 
@@ -32,8 +27,6 @@ _PADDING = 16
 
 DIFFERENT_VALUES = "Different values"
 NOT_READ = "Not read"
-_REAL_MINIMUM = "least before"
-_REAL_MINIMUM_TEXT = "text of least before"
 
 
 class Setting[T]:
@@ -114,12 +107,12 @@ class Setting[T]:
             return
         self._is_touched = True
         if self._why_blank:
-            _drop_blank_value(self.field)
+            drop_blank_value(self.field)
             self._update_value_while_blank()
 
     def _update_value_while_blank(self) -> None:
         self.field.value_while_blank = None
-        if self._why_blank and _is_blank(self.field):
+        if self._why_blank and is_blank(self.field):
             self.field.value_while_blank = (cast("T", self._previous),)
 
     @property
@@ -128,7 +121,7 @@ class Setting[T]:
         if not self._is_touched:
             return False
         if self._why_blank:
-            return not _is_blank(self.field)
+            return not is_blank(self.field)
         try:
             return self.field.value != self._previous or self._is_assumed()
         except ValueError:
@@ -169,9 +162,9 @@ class Setting[T]:
         self._is_touched = False
         try:
             self.field.value = value
-            _drop_blank_value(self.field)
+            drop_blank_value(self.field)
             if self._why_blank:
-                _make_blank(self.field, self._why_blank)
+                make_blank(self.field, self._why_blank)
             if self.is_unread() and isinstance(self.field.control, CheckList):
                 self.field.control.show_ticks(())
             self._update_value_while_blank()
@@ -215,60 +208,3 @@ def _make_plain(control: QAbstractSpinBox) -> None:
     """Hide the arrows of a number field. The arrow keys still work."""
     control.setProperty("role", "plain")
     control.setFixedHeight(control.fontMetrics().height() + _PADDING)
-
-
-def _make_blank(field: Field[Any], why: str) -> None:
-    """Make the field blank, and show why where it has room for that."""
-    control = field.control
-    match control:
-        case QSpinBox() | QDoubleSpinBox():
-            # Qt shows a special text in place of the minimum.
-            if control.property(_REAL_MINIMUM) is None:
-                control.setProperty(_REAL_MINIMUM, control.minimum())
-                control.setProperty(_REAL_MINIMUM_TEXT, control.specialValueText())
-            below = int(control.property(_REAL_MINIMUM)) - 1
-            control.setMinimum(below)
-            control.setSpecialValueText("–")
-            control.setValue(below)
-        case QCheckBox():
-            control.setTristate(True)
-            control.setCheckState(Qt.CheckState.PartiallyChecked)
-        case QComboBox():
-            control.setPlaceholderText(why)
-            control.setCurrentIndex(-1)
-        case QLineEdit() | QPlainTextEdit():
-            control.setPlaceholderText(why)
-            control.clear()
-        case ChoiceButtons():
-            control.leave_open()
-
-
-def _is_blank(field: Field[Any]) -> bool:
-    """Return whether the field is still blank."""
-    control = field.control
-    match control:
-        case QSpinBox() | QDoubleSpinBox():
-            return control.property(_REAL_MINIMUM) is not None
-        case QCheckBox():
-            return control.checkState() is Qt.CheckState.PartiallyChecked
-        case QComboBox():
-            return control.currentIndex() < 0
-        case QLineEdit():
-            return not control.text()
-        case QPlainTextEdit():
-            return not control.toPlainText()
-    return isinstance(control, ChoiceButtons) and control.is_left_open
-
-
-def _drop_blank_value(field: Field[Any]) -> None:
-    """Take away the extra value that stands for "blank", once the field has a real one."""
-    control = field.control
-    match control:
-        case QSpinBox() | QDoubleSpinBox():
-            least = control.property(_REAL_MINIMUM)
-            if least is not None and control.value() != control.minimum():
-                control.setProperty(_REAL_MINIMUM, None)
-                control.setSpecialValueText(control.property(_REAL_MINIMUM_TEXT))
-                control.setMinimum(least)
-        case QCheckBox() if control.checkState() is not Qt.CheckState.PartiallyChecked:
-            control.setTristate(False)

@@ -37,9 +37,11 @@ def closest_miss[Target](rooms: Mapping[Target, TargetRoom]) -> Target:
     return max(rooms, key=closeness)
 
 
-def shortage_text(room: TargetRoom, vm: str, *, among: str = "") -> str:
-    """Return the sentences on a VM, which its row calls `It`. `among` is a noun for its targets, if it had several."""
+def shortage_text(room: TargetRoom, vm: str, *, among: str = "", is_growth: bool = False) -> str:
+    """Return the sentences on a VM, which its row calls `It`. `among` names its targets if it had several: `node`."""
     free, needed = format_compared_bytes(max(0, room.free_bytes), room.needed_bytes)
+    if is_growth:
+        needed += " more"
     if room.is_crowded:
         takers = list_names(room.takers, _MAX_NAMES)
         verb = plural(len(room.takers), "takes", "take")

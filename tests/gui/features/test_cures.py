@@ -1,5 +1,6 @@
 """A cure that is offered works for the whole selection. The engine is the judge."""
 
+import dataclasses
 from random import Random
 
 import pytest
@@ -20,10 +21,13 @@ from hvgui.gui.features.vms.import_vm import job as import_job
 from hvgui.gui.features.vms.memory.draft import check_changes, draft_of
 from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.jobs.refusals.cure_search import CureSearch
+from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.jobs.refusals.refusal import first_refused
 from hvgui.gui.jobs.refusals.remedies import cures_of
+from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.placing.migrations import MigrationChoices
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 from tests.harness.engine.storage_labs import busy_guest, storage_record
 
@@ -69,7 +73,7 @@ def test_cure_of_a_memory_change_fits_all_vms_or_leaves_less_to_do(stepped_lab, 
         lab = stepped_lab(record)
         _carry_out(lab, cure.steps)
         if cure.instead is not None:
-            edits = draft.edits.with_remedy(cluster, cure.instead.vm, cure.instead.settings)
+            edits = draft.edits.with_remedy_for_all(cluster, cure.instead)
             cured = _memory_draft(lab.cluster, vms, edits)
             assert not cured.obstacle, cure.label
             _carry_out(lab, cured.requests)
@@ -98,6 +102,25 @@ def test_smaller_size_fits_the_vm_with_the_least_room():
     cluster = Cluster(lab_record(*guests, profile=PROFILES["2022"]))
     draft = _memory_draft(cluster, (0, 1), MemoryEdits({"startup_bytes": 12 * GIB}))
     assert [cure.label for cure in cures_of(cluster, first_refused(draft), draft)] == ["Use 6 GB"]
+
+
+@pytest.mark.parametrize(("other_gb", "labels"), [(4, ["Use 7 GB"]), (7, ["Use 7 GB"]), (8, [])])
+def test_smaller_size_for_all_shrinks_no_vm(other_gb, labels):
+    """VM00 has 4 GB, and 3 GB are free on its node. The other node is full, but for 3 GB."""
+    guests = (guest(0, 0, 4), guest(1, 1, other_gb), guest(2, 0, 23), guest(3, 1, 27 - other_gb))
+    cluster = Cluster(lab_record(*guests, profile=PROFILES["2022"]))
+    draft = _memory_draft(cluster, (0, 1), MemoryEdits({"startup_bytes": 16 * GIB}))
+    assert [cure.label for cure in cures_of(cluster, first_refused(draft), draft)] == labels
+
+
+@pytest.mark.parametrize(("cured_item", "is_better"), [(None, False), (0, True)])
+def test_cure_that_leaves_another_vm_short_is_none(cured_item, is_better):
+    """The guests use 2.4 GB and 4.8 GB. Both are to get 16 GB, for which only the node of VM01 has room."""
+    cluster = Cluster(lab_record(guest(0, 0, 4), guest(1, 1, 8), guest(2, 0, 26), profile=PROFILES["2022"]))
+    draft = _memory_draft(cluster, (0, 1), MemoryEdits({"startup_bytes": 16 * GIB}))
+    fix = Fix("Use 4 GB", instead=SetMemory(0, cluster.vms[0].memory.settings))
+    trial = CureTrial(cluster, dataclasses.replace(draft, cured_item=cured_item), "memory")
+    assert trial.is_cured_by(fix) is is_better
 
 
 @pytest.mark.parametrize(("taken_gb", "is_offered"), [(10, True), (20, False)])

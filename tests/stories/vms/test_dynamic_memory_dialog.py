@@ -392,6 +392,11 @@ def test_paused_clock_shows_one_demand(qtbot, furnished):
     until(qtbot, lambda: f", {shown} demand, " in dialog.answer.text)
 
 
+def select_row(dialog, number):
+    table = dialog.rows.table
+    table.view.setCurrentIndex(table.model.index(number, 0))
+
+
 @pytest.mark.thorough
 def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), dynamic_guest(1), dynamic_guest(2, 9000)]))
@@ -400,9 +405,12 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     chart = dialog.graphs.chart
     assert_in_view(qtbot, dialog, chart)
     assert chart.style_of_chart.title.startswith("Memory of VM02")
-    dialog.rows.choose(1)
+    select_row(dialog, 1)
     says(qtbot, dialog, "VM02 is short of memory")
-    click_remedy(qtbot, dialog, "Raise the maximum to 11 GB")
+    cure = dialog.rows.table.rows()[2].cure
+    assert cure.label == "Raise the maximum to 11 GB"
+    assert dialog.remedy_for(dialog.brief()) is None
+    cure.apply()
     until(qtbot, lambda: chart.style_of_chart.title.startswith("Memory of VM02"))
     dialog.form.weight.value = 7500
     assert dialog.job.draft.requests == (
@@ -412,7 +420,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     assert dialog.form.dynamic.control.checkState() is Qt.CheckState.PartiallyChecked
     dialog.form.dynamic.control.click()
     says(qtbot, dialog, "VM00 will restart")
-    dialog.rows.choose(0)
+    select_row(dialog, 0)
     press(qtbot, dialog)
     until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
     assert chart.style_of_chart.title.startswith("Memory of VM00")
@@ -421,13 +429,14 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
 
 
 @pytest.mark.thorough
-def test_no_vm_is_shut_down_unless_all_can_start_again(qtbot, furnished):
+def test_no_vm_is_shut_down_unless_it_can_start_again(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), small_vm(1)], gigabytes=12))
     dialog = opened_for_all(app)
     dialog.form.startup.value = 7 * GIB
-    says(qtbot, dialog, "VM01")
-    assert dialog.answer.brief.rating is Rating.BAD
-    assert not main_button(dialog).isEnabled()
+    says(qtbot, dialog, "VM00 will restart")
+    assert "VM01 is left out" in dialog.answer.brief.text
+    assert dialog.answer.brief.rating is Rating.WARNING
+    assert [request.vm for request in dialog.job.draft.requests] == [0]
 
 
 @pytest.mark.thorough
@@ -436,10 +445,13 @@ def test_field_keeps_a_minimum_that_only_the_vms_out_of_view_have(qtbot, furnish
     minimum_bytes = cluster_of(app).vms[VmId(1)].memory.settings.least_bytes
     dialog = opened_for_all(app)
     form = dialog.form
-    dialog.rows.choose(0)
-    assert form.minimum.value != minimum_bytes
+    select_row(dialog, 0)
+    assert form.minimum.value == minimum_bytes
+    form.dynamic.control.click()
+    assert form.minimum.control.text() == ""
     form.minimum.value = minimum_bytes
     assert form.minimum.value == minimum_bytes
+    assert form.minimum.control.text()
 
 
 @pytest.mark.thorough

@@ -10,7 +10,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
 from hvgui.gui.jobs.draft import Draft, ProblemsByItem
 from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.servicing import AddNodeMemory
@@ -41,7 +41,9 @@ class CureTrial:
         if after is None or self._before is None:
             return True
         causes_refusal = bool(_refusal_codes(after) - _refusal_codes(self._before))
-        return not causes_refusal and not any(self._troubles_in(after))
+        is_one_of_several = len(after) > 1 or self._draft.cured_item is not None
+        causes_warning = is_one_of_several and _has_new_warning(self._before, after)
+        return not (causes_refusal or causes_warning or any(self._troubles_in(after)))
 
     def ends_problem(self, fix: Fix) -> bool:
         """Return whether no VM has the problem after a remedy, whatever else that causes."""
@@ -52,8 +54,9 @@ class CureTrial:
         return None if cluster is None else self._draft.check_again(cluster, fix)
 
     def _troubles_in(self, checks: ProblemsByItem) -> Iterator[Problem]:
-        for problems in checks.values():
-            yield from (problem for problem in problems if problem.code == self._code)
+        for item, problems in checks.items():
+            if self._draft.cured_item in (None, item):
+                yield from (problem for problem in problems if problem.code == self._code)
 
 
 def best_fix(cluster: Cluster, draft: Draft, code: str) -> Fix | None:
@@ -64,6 +67,15 @@ def best_fix(cluster: Cluster, draft: Draft, code: str) -> Fix | None:
 
 def _refusal_codes(checks: ProblemsByItem) -> set[tuple[int, str]]:
     return {(item, problem.code) for item, problems in checks.items() for problem in blockers(problems)}
+
+
+def _has_new_warning(before: ProblemsByItem, after: ProblemsByItem) -> bool:
+    """For a VM that was left out, going ahead with a warning is still better."""
+    for item, earlier in before.items():
+        codes = {problem.code for problem in after.get(item, ()) if not is_unknown(problem)}
+        if not blockers(earlier) and codes - {problem.code for problem in earlier}:
+            return True
+    return False
 
 
 def _after_steps(cluster: Cluster, steps: Sequence[Request]) -> Cluster | None:

@@ -20,6 +20,7 @@ ICON_PIXELS = 16
 BEFORE_TEXT = ICON_PIXELS + GAP
 """The room for an icon or a check box."""
 _MAX_TEXT_SHARE = 0.28
+_MAX_LINK_SHARE = 0.5
 _MIN_LANE_SHARE = 0.1
 _WRAPPED = int(LEFT) | int(Qt.TextFlag.TextWordWrap)
 
@@ -48,12 +49,16 @@ def share_width(columns: Sequence[TableColumn], wanted: Sequence[int], width: in
     of_texts = [0 if entry.column.share else own for entry, own in zip(columns, wanted, strict=True)]
     room = (1 - _MIN_LANE_SHARE) * width
     limit = int(_MAX_TEXT_SHARE * width)
+    # Half of a cure would lack its size.
+    link_width = min(of_texts[-1], _MAX_LINK_SHARE * width)
+    room -= link_width
+    of_texts[-1] = 0
     if sum(min(limit, own) for own in of_texts) > room:
         is_spared = [entry.content is Content.OWN and not entry.column.follows_lane for entry in columns]
         of_texts = [0 if spared else own for spared, own in zip(is_spared, of_texts, strict=True)]
     while limit > 0 and sum(min(limit, own) for own in of_texts) > room:
         limit -= 1
-    widths = [min(limit, own) for own in of_texts]
+    widths = [*(min(limit, own) for own in of_texts[:-1]), int(link_width)]
     shares = [entry.column.share if own else 0.0 for entry, own in zip(columns, wanted, strict=True)]
     if not any(shares):
         shares = [float(entry.content is Content.LANE) for entry in columns]

@@ -19,6 +19,7 @@ from tests.harness.engine.memory_labs import memory_record
         pytest.param((4, 4), [], id="both fit"),
         pytest.param((6, 6), [1], id="each only fits alone"),
         pytest.param((9, 6), [0], id="a refused change takes nothing"),
+        pytest.param((8, 4), [0], id="the smaller growth goes first"),
         pytest.param((1, 9), [1], id="what one gives back doesn't count"),
     ],
 )
@@ -29,7 +30,7 @@ def test_each_vm_is_checked_with_the_memory_that_earlier_ones_leave(system, rest
 
     changes = list(check_changes(cluster, (0, 1), edits))
 
-    assert changes[-1].restarts is restarts
+    assert next(change for change in changes if change.request.vm == 1).restarts is restarts
     assert [change.request.vm for change in changes if blockers(change.problems)] == refused_vms
-    assert len(draft_of(changes, edits).requests) == (0 if refused_vms else 2)
+    assert [request.vm for request in draft_of(changes, edits).requests] == sorted({0, 1} - {*refused_vms})
     assert list(cluster.vms.values()) == vms

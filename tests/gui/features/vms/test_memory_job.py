@@ -10,6 +10,7 @@ from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.engine_world import NODE1, NODE2, guest
 from tests.harness.engine.memory_labs import memory_record
 from tests.harness.window.stepped_lab import answer_of
@@ -73,7 +74,7 @@ def test_crash_during_the_shutdown_fails_the_job_and_changes_only_the_other_vm(l
 
 def test_value_entered_for_all_vms_replaces_the_remedy_of_one(lab):
     settings = replace(lab.cluster.vms[RESIZES_LIVE].memory.settings, startup_bytes=6 * GIB)
-    with_remedy = MemoryEdits().with_remedy(lab.cluster, RESIZES_LIVE, settings)
+    with_remedy = MemoryEdits().with_remedy_for_one(lab.cluster, SetMemory(RESIZES_LIVE, settings))
     assert with_remedy.settings_for(lab.cluster, RESIZES_LIVE) == settings
     lab.finish(_apply(lab, with_remedy.with_value("startup_bytes", 4 * GIB)))
     assert _sizes_gb(lab) == [4, 4]

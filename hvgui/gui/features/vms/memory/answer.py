@@ -25,7 +25,6 @@ from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.rules.vms.memory_surplus import BALLOON_WAIT_SECONDS, is_day_in_fast_motion
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
 from hvgui.gui.features.vms.memory.diagnosis import (
     MemoryDiagnosis,
     MemoryRemark,
@@ -44,7 +43,6 @@ from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
-from hvgui.requests.checks.memory.memory_checks import WEIGHT
 from hvgui.requests.checks.memory.memory_doubts import memory_doubts
 from hvgui.requests.checks.memory.memory_shortage import (
     DEMAND_ABOVE_LIMIT,
@@ -52,8 +50,6 @@ from hvgui.requests.checks.memory.memory_shortage import (
     MemoryShortage,
 )
 from hvgui.requests.checks.memory.memory_warnings import maximum_notes, memory_warnings
-from hvgui.requests.conditions.condition import Fix
-from hvgui.requests.conditions.memory import offer_cure
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
@@ -109,10 +105,19 @@ def _while_unchanged(outlook: MemoryOutlook) -> Brief:
     if draft.is_checking:
         return Brief(tr("Checking..."), code=PENDING)
     problems = blockers(draft.problems) or _list_warnings(outlook)
+    if draft.obstacle and outlook.is_for_several:
+        problems = _first_of_each_code(problems)  # Each row has its own.
     reasons = list(remarks_of(problems[:_MAX_LISTED_PROBLEMS], Assessment()))
     if draft.obstacle:
-        return _worst_first(reasons)
+        return _worst_first(reasons) if reasons else Brief(draft.obstacle, NEUTRAL)
     return _in_few_words(outlook, reasons, running_job_text(jobs_of(outlook.bridge, outlook.shown_vm.id)))
+
+
+def _first_of_each_code(problems: Iterable[Problem]) -> tuple[Problem, ...]:
+    first_by_code: dict[str, Problem] = {}
+    for problem in problems:
+        first_by_code.setdefault(problem.code, problem)
+    return tuple(first_by_code.values())
 
 
 def _list_warnings(outlook: MemoryOutlook) -> tuple[Problem, ...]:
@@ -340,30 +345,6 @@ def _note_on_several(rating: Rating) -> str:
     if rating is Rating.GOOD:
         return tr("None is held back by its settings or its node.")
     return ""
-
-
-# Remedies
-
-
-def remedy_for_shortage(outlook: MemoryOutlook, code: str) -> Fix | None:
-    """Return the settings that help the VM whose shortage the answer leads with."""
-    if code == DEMAND_ABOVE_LIMIT:
-        return offer_cure(next(find_shortages(outlook), None))
-    if code != UNMET_DEMAND:
-        return None
-    candidates = outlook.list_worst_first()
-    worst_vm = max(candidates, key=lambda vm: seriousness(describe_memory(outlook, vm)))
-    remark = describe_memory(outlook, worst_vm)
-    return _higher_weight(outlook, worst_vm) if isinstance(remark, MemoryRemark) and remark.is_node_full else None
-
-
-def _higher_weight(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
-    settings = outlook.as_drafted(vm).memory.settings
-    _, highest = WEIGHT
-    can_give = any(rival.assigned_bytes > rival.memory.settings.least_bytes for rival in rivals_of(outlook.cluster, vm))
-    if settings.weight == highest or not can_give:
-        return None
-    return Fix(tr("Raise weight"), instead=SetMemory(vm.id, replace(settings, weight=highest)))
 
 
 # During and after the change

@@ -13,8 +13,9 @@ from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.requests.vms.memory_and_processors import SetMemory
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -62,15 +63,22 @@ class MemoryJob(Job[MemoryDraft]):
 
     @property
     def verb(self) -> str:
-        if self.draft.restarted_vms:
-            return tr(RESTART_TEXT)
-        return super().verb
+        count = len(self.draft.changes)
+        restarts = len(self.draft.restarted_vms)
+        if len(self.vms) == 1 or not count:
+            return tr(RESTART_TEXT) if restarts else super().verb
+        if not restarts:
+            return counted(count, "&Apply to {count} VM", "&Apply to {count} VMs")
+        if restarts < count:
+            return tr("&Apply to {count} VMs, restart {restarts}", count=count, restarts=restarts)
+        return counted(count, "&Restart {count} VM and apply", "&Restart {count} VMs and apply")
 
     def adopt(self, work: Task | Operation) -> None:
         """Follow a running restart, and let the form show the settings that the VM is about to get."""
         super().adopt(work)
         if isinstance(work, Task) and work.new_memory is not None and not work.state.has_ended:
-            self.draft = MemoryDraft(edits=self.draft.edits.with_remedy(self.cluster, work.vm, work.new_memory))
+            edits = self.draft.edits.with_remedy_for_one(self.cluster, SetMemory(work.vm, work.new_memory))
+            self.draft = MemoryDraft(edits=edits)
 
     def question(self) -> PreviewQuestion | None:
         if self.phase.is_active:
@@ -110,7 +118,7 @@ class MemoryJob(Job[MemoryDraft]):
         return tr(template, vm=vm.name, size=format_bytes(vm.assigned_bytes), maximum=maximum)
 
     def focus_on(self, vm: VmId) -> None:
-        if any(judged.id == vm for judged in self.outlook.judged_vms):
+        if vm in self.vms and vm in self.cluster.vms:
             self.outlook.chosen_vm = vm
             self.shown_vm_changed.emit()
             self.update()
