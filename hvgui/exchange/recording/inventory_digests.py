@@ -14,7 +14,7 @@ from hvgui.exchange.recording.live_readings import FullReading
 _LONGEST_PATH = 1_000
 _LONGEST_BACKUP = timedelta(days=1)
 """A backup that hasn't deleted its checkpoint by then has left it, and it grows like any other."""
-_FIRST_YEAR = 2000
+_PLAUSIBLE_YEARS = range(2000, 3000)
 """Hyper-V has a date in 1601 for a VM without a backup."""
 
 
@@ -55,7 +55,7 @@ def digest_of(full: FullReading) -> InventoryDigest:
     for entry in root.objects("vms"):
         vm = entry.text("Id").strip("{}").lower()
         backup = entry.moment("LastSuccessfulBackupTime")
-        if backup is not None and backup.year >= _FIRST_YEAR:
+        if backup is not None and backup.year in _PLAUSIBLE_YEARS:
             backups_ms[vm] = round(1000 * backup.timestamp())
         if _runs_on_backup_checkpoint(entry, collected):
             backed_up_vms.add(vm)

@@ -75,7 +75,9 @@ class PastStops:
                 if runs is None or event.provider != EventProvider.WORKER or len(event.fields) <= _ID_FIELD:
                     continue
                 vm = event.fields[_ID_FIELD].strip("{}").lower()
-                self._marks[vm].add(_Mark(event.time_ms - (excerpt.clock_ahead_ms or 0), runs))
+                time_ms = event.time_ms - (excerpt.clock_ahead_ms or 0)
+                if time_ms > 0:  # A node's clock can be set to any date.
+                    self._marks[vm].add(_Mark(time_ms, runs))
 
     def add_step(self, step: StepRecord) -> None:
         """Note a step that hvgui has sent, or its end."""

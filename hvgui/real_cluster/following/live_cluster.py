@@ -2,6 +2,7 @@
 
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 
 from msgspec.structs import replace
 
@@ -157,7 +158,10 @@ class LiveCluster(Present):
 
     def _read_past(self, read: Callable[[Recording], None]) -> None:
         """A report only adds its reading here, and then takes the past from the file itself."""
-        if self._past.recorded is not None and not self._recorder.is_of_report:
+        if self._past.recorded is None or self._recorder.is_of_report:
+            return
+        # Following matters more than its past, and the recorder says what is wrong with the file.
+        with suppress(LabError):
             self._past.ask(lambda past: read(past.recording)).result()
 
     def _apply_light_reading(self, reading: LightReading, *, is_real: bool) -> Update | None:

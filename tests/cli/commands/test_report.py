@@ -325,7 +325,7 @@ def test_old_inventory_says_its_date_in_the_answer(capsys: pytest.CaptureFixture
         ("", "either --practice"),
         ("--practice --only-news", "Add --record"),
         ("--practice --record a.txt", "ends with .hvrec"),
-        ("small-business --record a.hvrec", "no running cluster"),
+        ("small-business --record a.hvrec", "neither a running cluster nor an inventory"),
         ("missing.json", "no file or sample"),
         ("--practice --notify missing.txt", "file of addresses"),
         ("--practice --risks missing.hvlab", "missing.hvlab"),
