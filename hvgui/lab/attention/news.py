@@ -114,10 +114,14 @@ def _add_incidents(news: News, incidents: Sequence[ToldIncident], present: Prese
     by_key = {incident.key: incident for incident in incidents}
     known = news.told.incidents
     lasting_until_now = [_as_lasting(told, by_key.get(told.key), present.now_ms) for told in known]
+    row_of_key = {told.key: row for row, told in enumerate(known)}
     unmatched = set(range(len(known)))
     kept = []
     for incident in incidents:
-        alike = [row for row, told in enumerate(lasting_until_now) if incident.is_same_as(told)]
+        if incident.key in row_of_key:
+            alike = [row_of_key[incident.key]]
+        else:
+            alike = [row for row, told in enumerate(lasting_until_now) if incident.is_same_as(told)]
         if not alike and incident.key in present.earlier_keys:
             continue
         is_new = all(incident.adds_to(known[row]) for row in alike)

@@ -1,0 +1,169 @@
+"""Months on the practice cluster, as they look to somebody who only reads the reports that have news."""
+
+import random
+import re
+from collections import Counter
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.exchange.recording.samples import HOUR_MS
+from hvgui.real_cluster.practice.played_restarts import PlayedRestarts
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.vms.create_and_delete import DeleteVm
+from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
+from tests.harness.long_form import short_or_long
+from tests.harness.real_cluster.mornings import Mornings, few_vms
+
+BUSY_DAYS, CALM_DAYS, QUIET_DAYS = 20, 3, 7
+"""Each month has days with events, a few in which everything is mended, and then a quiet week."""
+USUAL_SHARE, FULL_SHARE = 0.3, 0.9
+WRONG_BY_KIND = {"vm-off": "off", "volume-full": "full", "not-read": "silent", "node": "paused"}
+
+
+class Site:
+    """Does what administrators and faults do, and knows the truth."""
+
+    def __init__(self, mornings: Mornings, seed: int) -> None:
+        self.simulated = mornings.simulated
+        self.dice = random.Random(seed)
+        self.restarts = PlayedRestarts(self.simulated)
+        self.shares = {volume.name: USUAL_SHARE for volume in self.cluster.volumes.values()}
+        self.filling = ""
+        self.silent = ""
+        self.deleted: set[str] = set()
+        self.stops = Counter[str]()
+
+    @property
+    def cluster(self):
+        return self.simulated.world.cluster
+
+    def do(self, request) -> None:
+        assert self.simulated.apply(request).accepted, request
+        self.simulated.advance(180)
+
+    def stop_vm(self):
+        # A stop that was seen twice is usual.
+        vms = [vm for vm in self.cluster.vms.values() if vm.is_running and self.stops[vm.name] < 2]
+        if len(vms) < 3:
+            return None
+        vm = self.dice.choice(vms)
+        self.stops[vm.name] += 1
+        self.do(TurnOffVm(vm.id))
+        return vm
+
+    def delete_vm(self) -> None:
+        if len(self.deleted) < 3 and (vm := self.stop_vm()):
+            self.do(DeleteVm(vm.id, delete_files=True))
+            self.deleted.add(vm.name)
+
+    def silence_node(self) -> None:
+        if not self.silent:
+            self.silent = self.dice.choice(list(self.cluster.nodes.values())).name
+            self.simulated.silence(self.silent)
+
+    def fill_volume(self) -> None:
+        self.filling = self.filling or self.dice.choice(sorted(self.shares))
+
+    def patch(self) -> None:
+        """Somebody else patches all nodes, and may forget to resume the last."""
+        self.resume()
+        nodes = list(self.cluster.nodes.values())
+        for node in nodes:
+            self.do(DrainNode(node.id))
+            self.restarts.begin(node.name)
+            for _ in range(20):
+                self.simulated.advance(60)
+                self.restarts.go_on()
+            if node is not nodes[-1] or self.dice.random() < 0.5:
+                self.do(ResumeNode(node.id, failback=True))
+
+    def resume(self) -> None:
+        for node in list(self.cluster.nodes.values()):
+            if node.state is NodeState.PAUSED:
+                self.do(ResumeNode(node.id, failback=True))
+
+    def mend(self, chance: float) -> None:
+        for vm in list(self.cluster.vms.values()):
+            if not vm.is_running and self.dice.random() < chance:
+                self.do(StartVm(vm.id))
+        if self.silent and self.dice.random() < 2 * chance:
+            self.simulated.answer_again(self.silent)
+            self.silent = ""
+        if self.filling and self.dice.random() < chance and (chance == 1 or self.shares[self.filling] >= FULL_SHARE):
+            self.shares[self.filling] = USUAL_SHARE
+            self.filling = ""
+        if self.dice.random() < chance:
+            self.resume()
+
+    def pass_day(self, day_of_month: int) -> None:
+        self.simulated.set_clock(self.simulated.now_ms + 6 * HOUR_MS)
+        self.mend(0.25 if day_of_month < BUSY_DAYS else 1)
+        if day_of_month == 9:
+            self.patch()
+        elif day_of_month < BUSY_DAYS:
+            self.dice.choice([self.stop_vm, self.stop_vm, self.delete_vm, self.silence_node, self.fill_volume])()
+        if self.filling:
+            self.shares[self.filling] = min(0.96, self.shares[self.filling] + 0.15)
+
+    def set_volumes(self) -> None:
+        for volume in list(self.cluster.volumes.values()):
+            self.cluster.put(replace(volume, used_bytes=round(self.shares[volume.name] * volume.size_bytes)))
+
+    def wrong(self) -> set[tuple[str, str]]:
+        wrong = {("off", vm.name) for vm in self.cluster.vms.values() if not vm.is_running}
+        wrong |= {("full", name) for name, share in self.shares.items() if share >= FULL_SHARE}
+        wrong |= {("paused", node.name) for node in self.cluster.nodes.values() if node.state is NodeState.PAUSED}
+        return wrong | ({("silent", self.silent)} if self.silent else set())
+
+    def out_of_sight(self) -> set[str]:
+        """Return the VMs that no reading can tell about."""
+        return {vm.name for vm in self.cluster.vms.values() if self.cluster.nodes[vm.owner].name == self.silent}
+
+
+def named_in(line: dict) -> set[tuple[str, str]]:
+    what = WRONG_BY_KIND.get(line["key"].partition(":")[0], "")
+    return {(what, name) for name in re.findall(r"[\w-]+", f"{line['text']} {line['detail']}")}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", range(short_or_long(1, 6)))
+def test_whoever_reads_the_news_knows_what_is_wrong(seed: int, tmp_path: Path, monkeypatch, capsys) -> None:
+    mornings = Mornings(tmp_path, monkeypatch, capsys, few_vms(10))
+    site = Site(mornings, seed)
+    site.set_volumes()
+    mornings.report()
+    believed: set[tuple[str, str]] = set()
+    known_deletions: list[str] = []
+    ever_wrong: set[str] = set()
+    month_days = BUSY_DAYS + CALM_DAYS + QUIET_DAYS
+    for day in range(short_or_long(2, 4) * month_days):
+        day_of_month = day % month_days
+        site.pass_day(day_of_month)
+        mornings.next_morning()
+        site.set_volumes()
+        if day_of_month < BUSY_DAYS and site.dice.random() < 0.25:
+            continue  # The computer that reports was off.
+        report = mornings.report()
+        where = f"day {day}: {report['answer']}"
+        wrong = site.wrong()
+        ever_wrong |= {what for what, _ in wrong}
+        if day_of_month >= BUSY_DAYS + CALM_DAYS:
+            assert not report["has_news"], where
+        if report["has_news"]:
+            for line in report["gone"]:
+                assert not named_in(line) & wrong, f"{where}: {line}"
+                believed -= named_in(line)
+            believed = believed.union(*map(named_in, report["new"]))
+            deletions = (line["text"] for line in report["changes"] if line["is_new"])
+            known_deletions += (name for text in deletions for name in re.findall(r"[A-Z][A-Z0-9-]+", text))
+        in_sight = {(what, name) for what, name in wrong if name not in site.out_of_sight()}
+        assert in_sight <= believed, where
+        assert not in_sight or "no vm was down" not in report["answer"].lower(), where
+        assert set(known_deletions) <= site.deleted, where
+        if not site.silent:
+            assert sorted(known_deletions) == sorted(site.deleted), where
+    assert {"off", "silent"} <= ever_wrong
+    assert site.deleted
