@@ -180,7 +180,7 @@ def test_draft_keeps_its_judgment_while_another_vm_gets_its_lines(
     stages = set()
     job.changed.connect(lambda: stages.add(job.forecast.stage))
 
-    dialog.page.keep_vm(vms[1])
+    dialog.several_vms.table.view.setCurrentIndex(dialog.several_vms.table.model.index(dialog.job.vms.index(vms[1]), 0))
     assert job.scene().preview is None, "those are the lines of the other VM"
     qtbot.waitUntil(lambda: is_judged(dialog))
 
