@@ -4,22 +4,17 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task, phase_of_whole
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.jobs import format_time_left
-from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.core.request import vm_name
 
 _ENDINGS = {JobPhase.FAILED: "Failed", JobPhase.CANCELED: "Canceled", JobPhase.UNKNOWN: "Not known"}
@@ -47,8 +42,6 @@ class VmCourse(NamedTuple):
     """The phases of one VM, in their order."""
 
     name: str
-    place: str
-    """Where its disks, or the new VM, will be."""
     phase: JobPhase
     stretches: Sequence[Stretch]
     vm: VmId | None = None
@@ -97,10 +90,8 @@ def list_courses(job: Job[Any], words: JobWords) -> list[VmCourse]:
             phase = phase_of_whole(map(phase_of_task, tasks))
             stretches = _sent_stretches(job, tasks, stretches)
             name = job.bridge.task_log.vm_name_of(tasks[0])
-        # The task of a real step doesn't know its disks.
-        place = next(filter(None, (_describe_place(job.cluster, task) for task in (*tasks, *coming))), "")
         vms = ((tasks or coming)[0].vm, coming[0].vm if coming else None)
-        courses.append(VmCourse(name, place, phase, _with_marks(stretches, words, phase), *vms))
+        courses.append(VmCourse(name, phase, _with_marks(stretches, words, phase), *vms))
     return courses or _courses_without_tasks(job, words)
 
 
@@ -126,7 +117,7 @@ def _courses_without_tasks(job: Job[Any], words: JobWords) -> list[VmCourse]:
     start_ns = nanoseconds(job.times.start_seconds)
     moment = Stretch(LaneStage.WRITE, start_ns, start_ns, is_forecast=is_foreseen)
     marks = _with_marks([moment], words, job.phase)
-    return [VmCourse(vm_name(job.cluster, vm), "", job.phase, marks, vm) for vm in job.vms]
+    return [VmCourse(vm_name(job.cluster, vm), job.phase, marks, vm) for vm in job.vms]
 
 
 def _foreseen_stretches(job: Job[Any], tasks: Sequence[Task]) -> list[Stretch]:
@@ -192,14 +183,3 @@ def _with_marks(stretches: Sequence[Stretch], words: JobWords, phase: JobPhase) 
     if words.last_mark is not None and not is_abandoned:
         marked.append(Stretch(words.last_mark, writing.end_ns, writing.end_ns, writing.is_forecast, True))
     return [stretch for stretch in (*marked, *later) if stretch.is_mark or stretch.end_ns > stretch.start_ns]
-
-
-def _describe_place(cluster: Cluster, task: Task) -> str:
-    if task.kind.creates_vm:
-        return tr("on {node}", node=node_name(cluster, task.target))
-    if task.added_disks is None or not task.added_disks.disks:
-        return ""
-    disks = task.added_disks.disks
-    slots = list_names([slot_text(disk.slot) for disk in disks], 2)
-    place = StoragePlace.of(cluster, disks[0])
-    return f"{slots}, {place.name_in(cluster)}" if place.exists_in(cluster) else slots

@@ -17,7 +17,7 @@ from hvgui.gui.graphs.axes import LEFT_WIDTH, Quantity
 from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT, LiveChart, with_mark_in_legend
 from hvgui.gui.graphs.plotting.plot import ShadedBand
-from hvgui.gui.jobs.graphs.job_rows import JobRows
+from hvgui.gui.jobs.graphs.phase_rows import PhaseRows
 from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE, GraphView, Span, space_views
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.space.space_bar import SpaceBar
@@ -61,7 +61,7 @@ class JobGraph(QWidget):
         self.lower_chart = LiveChart("", Quantity.LATENCY, self.charts, min_plot_height=_LOWER_PLOT_HEIGHT)
         self.lower_chart.hide()
         share_time_axis(self.chart, self.lower_chart)
-        self.rows = JobRows(job, self.chart.axis, self.charts)
+        self.rows = PhaseRows(job, self.chart.axis, self.charts)
         self.rows.hide()
         self.rows.plot_moved.connect(self._align_lanes)
         lanes = ((self.chart, 5), (self.rows, 7), (self.lower_chart, 4))
@@ -124,7 +124,7 @@ class JobGraph(QWidget):
         phases = self._show_limit(view, span)
         if view.rows is not None and span is not None:
             is_assumed = view.is_assumed or self._job.drawn_range is not None
-            self.rows.show_rows(view.heading, view.rows, span, is_assumed=is_assumed)
+            self.rows.show_rows(view.rows, span, is_assumed=is_assumed)
         else:
             self._draw(self.chart, view, span, (*phases, *bands))
         if view.below is not None:

@@ -33,7 +33,7 @@ _AFTER_SHARE = 0.05
 def progress_view(
     job: Job[Any], place: StoragePlace | None, size_bytes: float, words: JobWords, storages: Sequence[SharedStorage]
 ) -> GraphView:
-    """Return the view of a draft, or of a job in a lab. Several VMs get a row each."""
+    """Return the view of a draft, or of a job in a lab."""
     courses = list_courses(job, words)
     span = span_of_courses(job, courses)
     stretches = [stretch for course in courses for stretch in course.stretches]
@@ -56,10 +56,8 @@ def progress_view(
         note="" if latency else why_no_latency(job, storages),
         limit_text=describe_limit(job, is_several=len(courses) > 1),
     )
-    if len(courses) > 1:
-        return replace(view, rows=courses, heading=tr("Each VM"))
     # Beside the band of a range, the end of a phase would be a guess.
-    return view if time_range is not None else replace(view, bands=phase_bands(stretches))
+    return view if time_range is not None or len(courses) > 1 else replace(view, bands=phase_bands(stretches))
 
 
 def written_view(job: Job[Any], place: StoragePlace | None, whole_bytes: float, span: Span) -> GraphView:
@@ -81,16 +79,12 @@ def written_view(job: Job[Any], place: StoragePlace | None, whole_bytes: float, 
 
 
 def phases_view(job: Job[Any], courses: Sequence[VmCourse]) -> GraphView:
-    """Return the view of a job that has no line to draw: a row for each VM, or for each phase of the only one."""
-    heading = tr("Each VM")
-    rows = courses
-    if len(courses) <= 1:
-        heading = tr("Phases")
-        rows = [
-            VmCourse(tr(stretch.stage.value), "", course.phase, [stretch])
-            for course in courses
-            for stretch in course.stretches
-        ]
+    """Return the view of a job that has no line to draw: a row for each phase of its VM."""
+    rows = [
+        VmCourse(tr(stretch.stage.value), course.phase, [stretch])
+        for course in courses[:1]
+        for stretch in course.stretches
+    ]
     span = partial(span_of_courses, job, courses)
     return GraphView(
         PROGRESS_VIEW,
@@ -98,7 +92,7 @@ def phases_view(job: Job[Any], courses: Sequence[VmCourse]) -> GraphView:
         Quantity.BYTES,
         list,
         span=span,
-        heading=heading,
+        heading=tr("Phases"),
         rows=rows,
         counts_from_start=True,
     )
@@ -121,7 +115,7 @@ def _band_of(stretch: Stretch) -> ShadedBand:
 
 
 def span_of_courses(job: Job[Any], courses: Sequence[VmCourse]) -> Span:
-    """Return an axis that has all phases, or the slow end of a range. Rows draw no range."""
+    """Return an axis that has all phases, or the slow end of a range. Several VMs draw no range."""
     start_seconds = job.times.start_seconds
     ends_seconds = [in_seconds(course.stretches[-1].end_ns) for course in courses if course.stretches]
     seconds = max(ends_seconds) - start_seconds if ends_seconds else job_seconds(job)

@@ -1,4 +1,4 @@
-"""Graphs with a lane for each VM of a job, or for each of its phases.
+"""The bars on a time axis that show what a job does when: for each VM in the table, or for each phase.
 
 Start with `stretches.py`.
 """

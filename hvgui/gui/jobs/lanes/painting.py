@@ -7,7 +7,6 @@ from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QPainter, QPainterPath
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Drawing
 from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.card_style import CENTER, LEFT, CardStyle, faded, text_width, write
@@ -41,19 +40,6 @@ _BAR_SHARE = 0.62
 _MAX_BAR_LINES = 1.3
 _FORECAST_OPACITY = 0.36
 _TICK_LINES = 4.5
-
-
-class LaneLabels(NamedTuple):
-    """What is written at both ends of a lane."""
-
-    name: str
-    sign: Drawing
-    rating: Rating
-    target: str
-    ending: str
-    """Such as a migration's blackout, a duration, or Cancel."""
-    why_not_cancel: str | None = None
-    """None: it has no Cancel."""
 
 
 class LaneScale(NamedTuple):

@@ -33,7 +33,7 @@ def measured_view(job: WritingJob[Any], written: WrittenSoFar) -> GraphView:
     """Return the view of a real step. Where no percentage tells what is written, it has the step's phases."""
     span = _find_span(job, written)
     stretches = job.list_measured_phases()
-    view = phases_view(job, [VmCourse("", "", job.phase, stretches)])
+    view = phases_view(job, [VmCourse("", job.phase, stretches)])
     if _has_written_line(job, written):
         limits = []
         if written.progress.work is FileWork.EXPORT:

@@ -116,7 +116,6 @@ class TableStage[K: Hashable](QWidget):
             curves=lambda: curves,
             goal=whole_bytes,
             bands=() if course is None else phase_bands(course.stretches),
-            rows=None,
             below=None,
         )
         if view.below is None:
@@ -134,7 +133,7 @@ def _with_course(
         return row
     if part is not None and part.phase.is_over and (course is None or part.task is None):
         # A real step, or one that takes no time, can end without a task.
-        course = VmCourse(row.name, "", part.phase, () if course is None else course.stretches)
+        course = VmCourse(row.name, part.phase, () if course is None else course.stretches)
     if course is None:
         return row
     now_ns = job.bridge.time_ns
