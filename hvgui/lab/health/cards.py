@@ -141,7 +141,7 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     elif verdicts[node].has_only_known_fault:
         detail = verdicts[node].reasons[0].name
         failing = evidence.cluster.nodes[node].name
-        sentence = f"If {failing} fails, there is room for its VMs, but this may keep one from starting: {detail}."
+        sentence = f"If {failing} fails, the other nodes have room for its VMs, but a restart is at risk: {detail}."
     elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:

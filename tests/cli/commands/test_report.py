@@ -75,6 +75,8 @@ def test_thirty_mornings_tell_each_event_once(tmp_path: Path, monkeypatch, capsy
 
     assert list(mailed) == [1, 5, 12, 13, 20, 21], mailed
     assert mailed[5] == f"PRACTICE: {down_count} VMs were down. HV02 stopped unexpectedly recently"
+    assert reports[6]["node_failure"]["text"].endswith("at risk: HV02 dropped out of the cluster recently.")
+    assert "would be down for about" in reports[2]["node_failure"]["text"]
     assert mailed[12] == "PRACTICE: HV04 doesn't answer. It isn't known whether a VM was down"
     assert mailed[13] == "PRACTICE: No longer found: HV04 doesn't answer. No VM was down"
     assert mailed[20] == "PRACTICE couldn't be read"

@@ -150,8 +150,11 @@ def test_whoever_reads_the_news_knows_what_is_wrong(seed: int, tmp_path: Path, m
         where = f"day {day}: {report['answer']}"
         wrong = site.wrong()
         ever_wrong |= {what for what, _ in wrong}
+        # A volume's trend remembers a runaway for some days after the cleanup, and then its finding ends.
+        has_late_end = any(line["key"].startswith("volume-") for line in report["gone"])
         if day_of_month >= BUSY_DAYS + CALM_DAYS:
-            assert not report["has_news"], where
+            assert not report["new"], where
+            assert has_late_end or not report["has_news"], where
         if report["has_news"]:
             for line in report["gone"]:
                 assert not named_in(line) & wrong, f"{where}: {line}"
