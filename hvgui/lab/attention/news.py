@@ -86,7 +86,8 @@ class News:
     def is_of_state(self) -> bool:
         """Return whether there is news on how the cluster is, apart from what has happened."""
         has_ending = any(ending.is_news for ending in self.endings)
-        return self.is_first or self.is_unread or self.is_read_again or bool(self.findings) or has_ending
+        is_of_reading = self.is_first or self.is_unread or self.is_read_again
+        return is_of_reading or bool(self.findings) or has_ending
 
 
 def news_for(reader: Reader, told: Told, present: Present) -> News:

@@ -144,8 +144,8 @@ def test_whoever_reads_the_news_knows_what_is_wrong(seed: int, tmp_path: Path, m
         site.pass_day(day_of_month)
         mornings.next_morning()
         site.set_volumes()
-        if day_of_month < BUSY_DAYS and site.dice.random() < 0.25:
-            continue  # The computer that reports was off.
+        if day_of_month != BUSY_DAYS + CALM_DAYS - 1 and site.dice.random() < 0.45:
+            continue  # The computer that reports was off. It never is on the eve of the quiet week.
         report = mornings.report()
         where = f"day {day}: {report['answer']}"
         wrong = site.wrong()
