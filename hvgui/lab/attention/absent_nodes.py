@@ -41,7 +41,7 @@ class NodeMaintenance(msgspec.Struct, frozen=True):
     is_empty: bool = True
     """False: its drain is in progress."""
     left_ms: int | None = None
-    """Since when it has been down or silent. None: it's there."""
+    """Since when the node has been down or silent. None: it's there."""
     ended_ms: int | None = None
 
     def may_explain(self, failed_ms: int) -> bool:
@@ -49,7 +49,7 @@ class NodeMaintenance(msgspec.Struct, frozen=True):
         return failed_ms >= (self.left_ms or self.began_ms) - _POLL_MS
 
     def is_overdue(self, now_ms: int) -> bool:
-        """Return whether it takes longer than maintenance does."""
+        """Return whether the node is out for longer than maintenance takes."""
         if self.left_ms is None:
             return now_ms - self.began_ms >= _LONGEST_PAUSE_MS
         return now_ms - self.left_ms >= _LONGEST_DOWN_MS

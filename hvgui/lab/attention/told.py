@@ -75,7 +75,7 @@ class ToldIncident(msgspec.Struct, frozen=True):
 
     @property
     def names(self) -> tuple[str, ...]:
-        """Return the names of its nodes and VMs."""
+        """Return the names of the incident's nodes and VMs."""
         return *self.nodes, *self.vms
 
     def is_same_as(self, earlier: ToldIncident) -> bool:
@@ -116,11 +116,11 @@ class Awareness(enum.Enum):
 
     TOLD = "told"
     FOUND = "found"
-    """It was there before the reader's first alert, so that its end isn't told either."""
+    """The finding was there before the reader's first alert, so that its end isn't told either."""
     ENDED = "ended"
-    """Its end was told less than an hour ago."""
+    """The finding's end was told less than an hour ago."""
     RETURNED = "returned"
-    """It was told again soon after its end, so it comes and goes."""
+    """The finding was told again soon after its end, so it comes and goes."""
 
 
 class ToldFinding(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -141,9 +141,9 @@ class ToldFinding(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether the finding only restates last week's incidents, so that it ends by itself."""
     awareness: Awareness = Awareness.TOLD
     news_ms: int | None = None
-    """When it was last news. None: it was there at the reader's first look."""
+    """When the finding was last news. None: it was there at the reader's first look."""
     missing_ms: int | None = None
-    """Since when it has been gone, or milder than it was told."""
+    """Since when the finding has been gone, or milder than it was told."""
 
     @property
     def identity(self) -> str:

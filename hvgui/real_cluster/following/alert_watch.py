@@ -66,7 +66,7 @@ class Alert(NamedTuple):
     topic: AlertTopic
     message: Message
     keys: tuple[str, ...] = ()
-    """Those of its outages or findings."""
+    """The keys of the alert's outages or findings."""
 
 
 class _Checked(NamedTuple):
