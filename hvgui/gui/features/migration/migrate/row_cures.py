@@ -5,7 +5,6 @@ import dataclasses
 from msgspec.structs import replace
 
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.migration.migrate.draft import MigrateDraft
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.refused_plan import find_fix, refusal_of
 from hvgui.gui.jobs.phase import JobPhase
@@ -58,7 +57,9 @@ class RowCures:
 
     def _for_refusal(self, choices: MigrationChoices, plan: PlannedMigration) -> Fix | None:
         cluster = self._job.cluster
-        draft = _with_one_refusal(self._job.draft, choices, plan)
+        if plan.request is not None:  # Another target is then only this VM's.
+            choices = dataclasses.replace(choices, pinned={**choices.pinned, plan.vm: plan.request.to})
+        draft = dataclasses.replace(self._job.draft, choices=choices, cured_item=plan.vm)
         if plan.shortage and not draft.can_be_checked_again:
             return None  # Untried, it might take the room of another row.
         fix = find_fix(cluster, refusal_of(cluster, choices, plan), draft)
@@ -82,12 +83,3 @@ class RowCures:
             fix = find_fix(self._job.cluster, refusal_of(self._job.cluster, choices, plan), draft)
             self._found[None] = fix if fix is not None and fix.instead is not None else None
         return self._found.get(None)
-
-
-def _with_one_refusal(draft: MigrateDraft, choices: MigrationChoices, plan: PlannedMigration) -> MigrateDraft:
-    """Return the draft on which a row's cure is tried. It needn't help the other VMs that are left out."""
-    others = {other.vm for other in draft.troubled_plans if other.is_blocked and other is not plan}
-    choices = dataclasses.replace(choices, unticked=choices.unticked | others)
-    if plan.request is not None:  # Another target is then only this VM's.
-        choices = dataclasses.replace(choices, pinned={**choices.pinned, plan.vm: plan.request.to})
-    return dataclasses.replace(draft, choices=choices)
