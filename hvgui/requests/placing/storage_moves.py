@@ -28,7 +28,7 @@ _NO_PLACE = "no-home"
 
 class _WantedMove(NamedTuple):
     for_each: dict[StoragePlace, int]
-    """What it needs on each volume among which Best for each chooses."""
+    """What the VM needs on each volume among which Best for each chooses."""
     files: NewFiles
 
 

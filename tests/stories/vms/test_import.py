@@ -337,8 +337,8 @@ def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnish
     app = furnished(storage_record(_off(2)))
     dialog = _open(qtbot, app, exports, node_ref(1))
     _says(qtbot, dialog, "2 virtual machines will run on NODE2")
-    assert dialog.form.source.contents.isVisible()
-    assert_in_view(qtbot, dialog, chart_of(dialog), _PAIRED_PLOT_HEIGHT)
+    assert dialog.graphs.rows.table.isVisible()
+    assert_in_view(qtbot, dialog, dialog.graphs.graph.chart, _PAIRED_PLOT_HEIGHT)
     dialog.form.switch.value = None
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
@@ -387,7 +387,7 @@ def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish
     assert_working(qtbot, dialog)
     qtbot.keyClick(table.view, Qt.Key.Key_Delete)
     qtbot.waitUntil(lambda: "All copied files were deleted" in table.rows()[0].reason)
-    assert table.rows()[1].rating is Rating.IN_PROGRESS
+    assert (table.rows()[1].reason, table.rows()[1].why_not_cancel) == ("", ""), "The others go on."
     press(qtbot, dialog, "cancel job")
     _says(qtbot, dialog, "0 of 3 succeeded.")
     assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]
