@@ -228,7 +228,7 @@ def test_copy_that_does_not_fit_extends_its_volume(qtbot, furnished):
     app = furnished(replace(record, volumes=(replace(record.volumes[0], used_bytes=604 * GIB),)))
     dialog = _open(app, "file.import-vm")
     dialog.form["copy count"].value = 3
-    _wait_for(qtbot, dialog, "3 of 3 can't be added")
+    _wait_for(qtbot, dialog, "VM01 needs 604 GB")
     rows = {(row.reason, row.cure.label) for row in dialog.graphs.rows.table.rows()}
     assert rows == {("It needs 604 GB, and Volume1 has 420 GB free.", "Extend...")}
     dialog.form["copy count"].value = 1
