@@ -18,8 +18,8 @@ pytestmark = pytest.mark.thorough
 
 
 def _open(qtbot, furnished, *vms):
-    """Volume2 has 424 GB free."""
-    user = Newcomer(qtbot, furnished(cluster_with(*vms, guest_of(9, 600, VOLUME2)).record()))
+    """Volume2 has 44 GB free."""
+    user = Newcomer(qtbot, furnished(cluster_with(*vms, guest_of(9, 980, VOLUME2)).record()))
     user.app.window.services.run_command("vm.move-storage", refs=tuple(vm_ref(vm.id) for vm in vms))
     return user, user.sees(JobDialog)
 
@@ -33,14 +33,14 @@ def _moving(user, dialog, *vms):
 
 def test_most_vms_move_and_the_others_keep_their_rows(qtbot, furnished) -> None:
     saved = replace(guest_of(3, 10), state=VmState.SAVED, assigned_bytes=0)
-    user, dialog = _open(qtbot, furnished, guest_of(0, 350), guest_of(1, 100), guest_of(2, 100), saved)
+    user, dialog = _open(qtbot, furnished, guest_of(0, 35), guest_of(1, 10), guest_of(2, 10), saved)
     rows = _moving(user, dialog, 1, 2)
-    assert rows[0].reason.startswith("It needs 350 GB. Volume2 has 424 GB free, but VM01 and VM02 take 200 GB")
+    assert rows[0].reason.startswith("It needs 35 GB. Volume2 has 44 GB free, but VM01 and VM02 take 20 GB")
     assert "because it is saved" in rows[3].reason
     assert (dialog.brief().rating, dialog.job.verb) == (Rating.WARNING, "&Move 2 VMs")
 
     dialog.table.model.steering.pin(0, StoragePlace(VOLUME2))
-    assert "VM00 takes 350 GB" in _moving(user, dialog, 0)[1].reason
+    assert "VM00 takes 35 GB" in _moving(user, dialog, 0)[1].reason
     dialog.table.select(0)
     qtbot.keyClick(dialog.table.view, Qt.Key.Key_Space)
     assert _moving(user, dialog, 1, 2)[0].reason == "Stays on Volume1"
@@ -60,3 +60,13 @@ def test_table_stays_while_no_row_is_selected(qtbot, furnished) -> None:
     assert len(_moving(user, dialog)) == 2
     assert dialog.table.isVisible()
     assert dialog.job.why_not_send() == dialog.brief().sentence == "Select at least one VM."
+
+
+def test_rows_say_so_if_there_is_no_other_volume(qtbot, furnished) -> None:
+    cluster = cluster_with(guest_of(0, 10), guest_of(1, 10))
+    del cluster.volumes[VOLUME2]
+    user = Newcomer(qtbot, furnished(cluster.record()))
+    user.app.window.services.run_command("vm.move-storage", refs=(vm_ref(0), vm_ref(1)))
+    dialog = user.sees(JobDialog)
+    dialog.form.use_best_for_each()
+    assert {row.reason for row in _moving(user, dialog)} == {"No other volume is known to have space."}

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
+from itertools import chain, islice
 from typing import Any
 
 from PySide6.QtCore import Signal
@@ -88,7 +89,7 @@ class TableStage[K: Hashable](QWidget):
         self.table.show_rows(keys, whole_row, is_assumed=is_assumed)
         if not self._is_chosen or self.table.current_key is None:
             taking_part = (key for number, key in enumerate(keys) if not row_of(number).reason)
-            for key in [*taking_part, *keys][:1]:
+            for key in islice(chain(taking_part, keys), 1):
                 self.table.select(key)
         shown = self.table.current_key
         if shown is not None and not is_measured:
