@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
-from hvgui.gui.features.vms.import_vm.job import ImportedVm, ImportJob
+from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
@@ -371,15 +371,6 @@ def list_new_ids(job: ImportJob) -> Iterator[str]:
         new_rows = (row for row in pair.rows if row.new and row.change in (IdChange.NEW, IdChange.COMING))
         if ids := "; ".join(f"{row.caption} {row.new}" for row in new_rows):
             yield tr("New IDs of {vm}: {ids}.", vm=pair.copy.name, ids=ids)
-
-
-def _finished_copy(cluster: Cluster, new: ImportedVm) -> VirtualMachine | None:
-    """Return a new VM as the cluster has it. None: its files are still being copied, or it's gone."""
-    task = new.part.task
-    if task is None or new.record is None:
-        return None
-    vm = cluster.vms.get(task.vm)
-    return vm if vm is not None and vm.guid == new.record.guid and vm.task != task.id else None
 
 
 def _card_of(cluster: Cluster, vm: VirtualMachine) -> IdCard:
