@@ -59,9 +59,10 @@ def written_by_vm(job: Job[Any], course: VmCourse, size_bytes: float, span: Span
     """Return the line of one of several VMs, and how much that one writes in all."""
     curve = Curve(tr("Written"), ColorRole.MAIN, forecast_name=tr("Forecast"), filled=True)
     writing = next((stretch for stretch in course.stretches if stretch.stage.writes and not stretch.is_mark), None)
-    if writing is None:
-        return curve, 0.0
     now_seconds = job.times.now_seconds
+    if writing is None:  # The job was sent before it had a forecast, and the VM has yet to begin.
+        nothing_yet = _line_of([(min(span[0], now_seconds), 0.0), (now_seconds, 0.0)])
+        return replace(curve, measured=nothing_yet), 0.0
     start_seconds = in_seconds(writing.start_ns)
     end_seconds = in_seconds(writing.end_ns)
     foreseen_times, left_bytes = _foreseen_left(job, course)
