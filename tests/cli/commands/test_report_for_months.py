@@ -144,17 +144,16 @@ def test_whoever_reads_the_news_knows_what_is_wrong(seed: int, tmp_path: Path, m
         site.pass_day(day_of_month)
         mornings.next_morning()
         site.set_volumes()
-        if day_of_month != BUSY_DAYS + CALM_DAYS - 1 and site.dice.random() < 0.45:
-            continue  # The computer that reports was off. It never is on the eve of the quiet week.
+        # It takes two readings to see that a volume has stopped filling, so no morning of the calm days is missed.
+        is_calm = BUSY_DAYS <= day_of_month < BUSY_DAYS + CALM_DAYS
+        if not is_calm and site.dice.random() < 0.45:
+            continue  # The computer that reports was off.
         report = mornings.report()
         where = f"day {day}: {report['answer']}"
         wrong = site.wrong()
         ever_wrong |= {what for what, _ in wrong}
-        # A volume's trend remembers a runaway for some days after the cleanup, and then its finding ends.
-        has_late_end = any(line["key"].startswith("volume-") for line in report["gone"])
         if day_of_month >= BUSY_DAYS + CALM_DAYS:
-            assert not report["new"], where
-            assert has_late_end or not report["has_news"], where
+            assert not report["has_news"], where
         if report["has_news"]:
             for line in report["gone"]:
                 assert not named_in(line) & wrong, f"{where}: {line}"
