@@ -19,6 +19,7 @@ from hvgui.engine.state.world import World
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.vm_marks import MarkKind
 from hvgui.lab.what_if.trial import run_trial
 from tests.harness.window.card_laws import amount_of, count_on_button
@@ -46,7 +47,9 @@ class Promise:
     """Those values that were entered."""
     button_count: int
     targets: dict[VmId, NodeId]
-    """Where the list of migrations sends each VM."""
+    """Where the table of migrations sends each VM."""
+    left_out: set[int]
+    """The VMs, or the numbers of the copies, whose rows say why they don't take part."""
     disk_count: int
     """The disks in the list of Add disk."""
     foresees_trouble: bool
@@ -56,15 +59,28 @@ class Promise:
     def of(cls, dialog: JobDialog, entered: dict[str, Any]) -> Promise:
         """Read a dialog whose forecast has arrived."""
         job = dialog.job
-        moves = getattr(getattr(dialog.page, "list", None), "moves", ())
-        targets = {move.vm: move.target for move in moves if move.is_ahead}
+        rows = {}
+        for table in dialog.findChildren(VmTable):
+            if table.isVisible():
+                rows = dict(zip(table.model.keys, table.rows(), strict=True))
+        nodes = {node.name: node.id for node in job.cluster.nodes.values()}
+        targets = {key: nodes[row.target] for key, row in rows.items() if row.target in nodes and not row.reason}
+        left_out = {key for key, row in rows.items() if row.reason}
         disk_count = sum(entry.disk_count for entry in getattr(dialog.page, "_entries", ()))
         harm = job.harm()
         foresees_trouble = harm.fails or harm.rating is Rating.BAD
         values = shown_values(dialog)
         count = count_on_button(dialog)
         return cls(
-            job.cluster.fork(), dialog.answer.brief, values, entered, count, targets, disk_count, foresees_trouble
+            job.cluster.fork(),
+            dialog.answer.brief,
+            values,
+            entered,
+            count,
+            targets,
+            left_out,
+            disk_count,
+            foresees_trouble,
         )
 
     def amount(self, is_meant: Callable[[Figure], bool]) -> float | None:
@@ -208,7 +224,7 @@ def _of_disks(promise: Promise, job: Job[Any], after: Cluster) -> Iterator[str]:
 def _of_copies(promise: Promise, job: Job[Any], after: Cluster) -> Iterator[str]:
     del job
     copies = _new_vms(promise, after)
-    yield from _unlike_form(promise, {"copy count": len(copies)})
+    yield from _unlike_form(promise, {"copy count": len(copies) + len(promise.left_out)})
     for copy in copies:
         yield from _unlike_form(promise, {"copy node": copy.owner})
         yield from _misplaced(promise.values.get("copy place"), list(copy.disks), after)
@@ -219,7 +235,7 @@ def _of_copies(promise: Promise, job: Job[Any], after: Cluster) -> Iterator[str]
 
 
 def _of_memory(promise: Promise, job: Job[Any], after: Cluster) -> Iterator[str]:
-    for vm in (after.vms[vm] for vm in job.vms):
+    for vm in (after.vms[vm] for vm in job.vms if vm not in promise.left_out):
         settings = vm.memory.settings
         names = _MEMORY_FIELDS if settings.dynamic else ("startup",)
         results = {name: getattr(settings, _MEMORY_FIELDS[name]) for name in names} | {"dynamic": settings.dynamic}
@@ -235,7 +251,11 @@ def _of_memory(promise: Promise, job: Job[Any], after: Cluster) -> Iterator[str]
 
 
 def _of_moved_storage(promise: Promise, job: Job[Any], after: Cluster) -> Iterator[str]:
-    disks = [disk for vm in job.vms for disk in after.vms[vm].disks if disk.lun is None or disk.volume is not None]
+    moved = [after.vms[vm] for vm in job.vms if vm not in promise.left_out]
+    disks = [disk for vm in moved for disk in vm.disks if disk.lun is None or disk.volume is not None]
+    for vm in promise.left_out:
+        if _setup_of(after.vms[vm]) != _setup_of(promise.before.vms[vm]):
+            yield f"{after.vms[vm].name} has changed, although its row said that it stays"
     yield from _misplaced(promise.values.get("storage place"), disks, after)
 
 
