@@ -7,7 +7,7 @@ from pathlib import Path
 from hvgui.cli.caveat import caveat_lines
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
 from hvgui.cli.json_keys import SHARED_KEYS
-from hvgui.cli.loading import load_lab
+from hvgui.cli.loading import load_with_past
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
@@ -78,7 +78,7 @@ def run_capacity(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_outputs([options.html], (Path(options.cluster), *options.history), overwrite=options.force)
     try:
-        lab = load_lab(options.cluster)
+        lab = load_with_past(options.cluster)
         print_recording_notes(Path(options.cluster), lab.world.cluster)
         with progress(f"Calculating the capacity of {lab.world.cluster.name}") as bar:
             capacity = lab.capacity(

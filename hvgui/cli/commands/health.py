@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
 from hvgui.cli.json_keys import SHARED_KEYS
-from hvgui.cli.loading import load_lab
+from hvgui.cli.loading import load_with_past
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -84,7 +84,7 @@ def run_health(options: argparse.Namespace) -> int:
     if options.html is not None:
         check_outputs([options.html], (checked, options.since), overwrite=options.force)
     try:
-        lab = load_lab(options.checked)
+        lab = load_with_past(options.checked)
         cluster = lab.world.cluster
         print_recording_notes(checked, cluster)
         if is_json_table(checked):

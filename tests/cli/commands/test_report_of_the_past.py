@@ -1,6 +1,7 @@
 """What `hvgui report` can only find with a recording, and the inventories that it adds to one."""
 
 import json
+from datetime import date
 from pathlib import Path
 
 import pytest
@@ -132,3 +133,20 @@ def test_vm_that_stays_off_is_a_finding_of_health_and_of_no_job(timer: Timer) ->
     assert finding.title == f"{vm['Name']} has been off for at least 24 hours"
     cluster = timer.morning.cluster
     assert finding.key not in quick_findings(cluster, 0)
+
+
+def test_health_and_capacity_of_a_recording_agree_with_its_report(timer: Timer, capsys) -> None:
+    stopped, growing, *_ = timer.vms
+    timer.run(2)
+    stopped["State"] = "Off"
+    for day in (3, 4):
+        timer.grow(growing, 100 * GIB)
+        report = json.loads(timer.run(day, "--json")[1])
+
+    main(["health", str(timer.recording), "--json"])
+    findings = json.loads(capsys.readouterr().out)["findings"]
+    assert f"{stopped['Name']} has been off for at least 24 hours" in [finding["title"] for finding in findings]
+    main(["capacity", str(timer.recording), "--json"])
+    resources = json.loads(capsys.readouterr().out)["resources"]
+    until = min(date.fromisoformat(resource["until"]) for resource in resources if resource["until"])
+    assert (until - date(2026, 11, 4)).days == pytest.approx(report["volumes"][0]["days_left"], abs=1)
