@@ -56,7 +56,7 @@ def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
 class GuideScene(Scene):
     """The scene from the first page to a migration, followed by Dynamic Memory."""
 
-    PICTURES = ("welcome", "migrating", "memory")
+    PICTURES = ("migrating", "memory")
 
     def play(self) -> None:
         """Play the scene and take a picture at each step."""
@@ -64,8 +64,6 @@ class GuideScene(Scene):
         self._app.open_first(None)
         window.show()
         self._wait(lambda: bool(window.opening_page.first.cards[3].nodes))
-        self._settle(200)
-        self._take("welcome", window)
         self._take_migration()
         self._take_memory()
 

@@ -29,7 +29,7 @@ class EarlierAlerted(msgspec.Struct):
     troubles: _OpenTroubles = msgspec.field(default_factory=_OpenTroubles)
 
     def as_told(self) -> Told:
-        """Return what its reader knows. The findings get their objects with the next look."""
+        """Return what the file's reader knows. The findings get their objects with the next look."""
         incidents = [replace(told, is_over=True) for told in self.outages]
         for outage in self.troubles.outages:
             subjects = outage.told.subjects.union(map(str.casefold, outage.nodes))

@@ -117,6 +117,7 @@ TRANSLATED = {
         "copy first": "the number in the name",
         "copy count": "as many requests",
         "copy keeps places": "no place",
+        "best for each": "a volume for each copy",
         "copy generalised": "the guest of an exported VM",
     },
     "export": {"configuration only": "a plan without disks", "dynamic disks": "the kinds of the planned disks"},
@@ -134,7 +135,7 @@ NO_REMEDY_CHANGES = {
     "add disk": {"number of disks", "disk folder"},
     "import": {
         *("import type", "import in place", "copy name", "copy first", "copy count"),
-        *("copy place", "copy folder", "copy keeps places", "copy switch"),
+        *("copy place", "copy folder", "copy keeps places", "copy switch", "best for each"),
     },
 }
 """By form: the fields that keep their value when a remedy is applied."""
