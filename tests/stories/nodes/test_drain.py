@@ -138,7 +138,7 @@ def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
     app = furnished(three_on_first_node(possible_owners=(FIRST,)))
     dialog = opened(qtbot, app)
     assert "VM00 can't leave" in dialog.answer.text
-    assert dialog.view.table.model.text_of(2).startswith("VM00\nMemory: 2 GB\nStays. It can't leave because ")
+    assert dialog.view.table.model.text_of(2).startswith("VM00\nMemory: 2 GB\nStays. VM00 can't leave ")
     assert dialog.buttons.main.text() == "&Drain anyway"
     send(qtbot, app, dialog)
     assert (dialog.answer.brief.sentence, dialog.answer.brief.rating) == ("VM00 can't move", Rating.BAD)
