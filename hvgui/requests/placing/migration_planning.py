@@ -319,8 +319,11 @@ class _JointPlanning:
     def plans(self) -> Iterator[PlannedMigration | None]:
         """Yield each VM's plan, and None after a check."""
         best = self._best
-        for vm in best.booked:
-            yield best.booked[vm]
+        selected = set(self._choices.vms)
+        unselected = {vm: leader.vm for vm, leader in best.bookings.leaders.items() if vm not in selected}
+        for vm, move in best.booked.items():
+            companions = tuple(other for other, leader in unselected.items() if leader == vm)
+            yield structs.replace(move, unselected_companions=companions)
         for vm in self._choices.vms:
             leader = best.bookings.leaders.get(vm)
             if vm in best.booked:

@@ -82,6 +82,8 @@ class PlannedMigration(msgspec.Struct, frozen=True):
     """Whether the VM's request is only sent when those that don't wait have ended."""
     crowded_by: tuple[VmId, ...] = ()
     """The other VMs of the job without which it would have room."""
+    unselected_companions: tuple[VmId, ...] = ()
+    """The VMs that it takes along although they aren't among the job's, so that they have no plan."""
     shortage: str = ""
     """The sentences on the memory that it lacks, with the free memory that the nodes have before the job."""
 

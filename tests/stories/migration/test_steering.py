@@ -4,6 +4,7 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QAbstractScrollArea
 
+from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
@@ -13,6 +14,7 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.objects import vm_ref
+from hvgui.requests.failover.affinity import AddAffinityRule
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.user_actions import cluster_of, press, visible_widget
 
@@ -134,3 +136,70 @@ def test_disk_without_room_is_cured_in_its_row_and_each_vm_has_its_graph(qtbot, 
     assert written_bytes[-1] == pytest.approx(size_bytes, rel=0.001)
     end_seconds = times[written_bytes.argmax()]
     assert end_seconds == pytest.approx(table.rows()[3].stretches[0].end_ns / 10**9)
+
+
+def _cancel_one_and_try_again(qtbot, dialog: JobDialog, table: VmTable, number: int) -> None:
+    dialog.bridge.session.set_speed(0.01)
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: bool(dialog.job.parts) and all(part.task for part in dialog.job.parts))
+    dialog.redraw()
+    table.view.cancel_pressed.emit(number)
+    qtbot.waitUntil(lambda: dialog.job.parts.count_in(JobPhase.CANCELED) == 1)
+    dialog.bridge.skip_to(dialog.bridge.time_ns + 3600 * 10**9)
+    qtbot.waitUntil(lambda: dialog.job.phase.is_over)
+    press(qtbot, dialog)  # Edit and try again
+    _settle(qtbot, dialog)
+
+
+@pytest.mark.parametrize("command", ["vm.live-migrate-ask", "vm.add-disk", "vm.move-storage"])
+def test_retry_only_takes_the_vm_that_was_canceled(qtbot, furnished, command) -> None:
+    app = furnished(sample("todays-business"))
+    vms = [vm.id for vm in cluster_of(app).vms.values() if vm.name.startswith("APP")][:3]
+    dialog, table = _open(qtbot, app, command, vms)
+    if command == "vm.add-disk":
+        dialog.page["disk kind"].value = DiskKind.FIXED
+    if command == "vm.move-storage":
+        dialog.page.use_best_for_each()
+    _settle(qtbot, dialog)
+
+    _cancel_one_and_try_again(qtbot, dialog, table, 1)
+
+    assert [request.vm for request in dialog.job.draft.requests] == [table.model.keys[1]]
+
+
+def test_retry_keeps_the_target_for_all(qtbot, furnished) -> None:
+    app = furnished(small_record(tuple(small_vm(number, gigabytes=1) for number in range(3)), nodes=3))
+    dialog, table = _open(qtbot, app, "vm.live-migrate-ask", range(3))
+    dialog.page.form.targets.target_chosen.emit(2)
+    _settle(qtbot, dialog)
+
+    _cancel_one_and_try_again(qtbot, dialog, table, 2)
+
+    assert [(request.vm, request.to) for request in dialog.job.draft.requests] == [(2, 2)]
+
+
+def test_retry_only_makes_the_missing_copies(qtbot, furnished) -> None:
+    app = furnished(sample("todays-business"))
+    original = next(vm for vm in cluster_of(app).vms.values() if vm.name == "APP01")
+    dialog, _ = _open(qtbot, app, "file.import-vm", [original.id])
+    dialog.form.count.value = 3
+    qtbot.waitUntil(lambda: len(dialog.job.draft.plan.rows) == 3)
+    _settle(qtbot, dialog)
+
+    _cancel_one_and_try_again(qtbot, dialog, dialog.findChild(VmTable), 1)
+
+    assert len(dialog.job.draft.plan.rows) == 1
+
+
+def test_vm_that_is_taken_along_unselected_is_named_and_awaited(qtbot, furnished) -> None:
+    app = furnished(sample("todays-business"))
+    cluster = cluster_of(app)
+    first, second, companion = [vm.id for vm in cluster.vms.values() if vm.name.startswith("APP") and vm.owner == 0][:3]
+    app.bridge.submit(AddAffinityRule(name="Pair", kind=AffinityKind.SAME_NODE, vms=(second, companion)))
+    qtbot.waitUntil(lambda: any(rule.name == "Pair" for rule in cluster_of(app).affinity.rules))
+    dialog, table = _open(qtbot, app, "vm.live-migrate-ask", [first, second])
+
+    assert table.rows()[1].target.endswith(f", takes {cluster.vms[companion].name} along")
+    assert companion in dialog.job.expected_tasks
+    _finish(qtbot, dialog)
+    assert dialog.brief().sentence == "2 of 2 VMs moved"

@@ -82,6 +82,7 @@ class VmTable[K: Hashable](Graph, QWidget):
         self.view.menu_wanted.connect(self._open_menu)
         if steering is not None:
             steering.changed.connect(self._update_all)
+            job.started_over.connect(self._untick_finished)
 
     # What the job says
 
@@ -142,6 +143,12 @@ class VmTable[K: Hashable](Graph, QWidget):
     def rows(self) -> list[VmRow]:
         """Return all rows, including those out of view."""
         return [self.model.row(number) for number in range(len(self.model.keys))]
+
+    def _untick_finished(self) -> None:
+        """Another attempt would otherwise move these VMs back, or give them a second disk."""
+        retry = self._job.retry
+        if retry is not None and self._steering is not None and not self._job.creates_vms:
+            self._steering.tick(retry.finished_vms.intersection(self.model.keys), is_ticked=False)
 
     # Drawing
 

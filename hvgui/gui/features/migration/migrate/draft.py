@@ -63,6 +63,11 @@ class MigrateDraft(Draft):
         return {plan.vm: plan.leader for plan in self.plans.values() if plan.leader is not None}
 
     @cached_property
+    def taken_along(self) -> tuple[VmId, ...]:
+        """All VMs that move without a request, also those that weren't selected."""
+        return (*self.leaders, *(vm for plan in self.plans.values() for vm in plan.unselected_companions))
+
+    @cached_property
     def second_round(self) -> tuple[Migration, ...]:
         """The last requests, which need the memory that the others free."""
         return tuple(request for request in self.requests if request.vm in self.plans and self.plans[request.vm].waits)

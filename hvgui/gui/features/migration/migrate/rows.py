@@ -18,6 +18,7 @@ from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.rows import row_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.lack_of_room import LackOfMemory
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.placing.migrations import PlannedMigration, request_for
 
 _ENDS_OF_STEPS = {
@@ -94,6 +95,10 @@ def migration_row(job: MigrateJob, move: VmMove, now_ns: int, names: Mapping[VmI
         row = row._replace(why_ticked=_describe_leader(names[leader]))
         if not row.reason:
             row = row._replace(target=tr("{node}, with {vm}", node=row.target, vm=names[leader]))
+    plan = job.draft.plans.get(move.vm)
+    if plan is not None and plan.unselected_companions:
+        others = vm_names(job.cluster, plan.unselected_companions)
+        row = row._replace(target=tr("{node}, takes {vms} along", node=row.target, vms=others))
     if (part := job.part_of(move.vm)) is not None and part.phase.is_active:
         row = row._replace(why_not_cancel=job.why_not_cancel_vm(move.vm))
     return row

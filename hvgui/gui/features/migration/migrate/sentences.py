@@ -295,7 +295,8 @@ def several_before(
     failures = [Remark(rating_of(task), will_fail(task.message), WILL_FAIL, NO_SUBJECT) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
-    outcome = tr("{moved} of {count} VMs will move.", moved=headcount.moving, count=headcount.selected)
+    # It can follow a sentence that ends in a figure, so it doesn't begin with one.
+    outcome = counted(headcount.moving, "This moves {count} VM.", "This moves {count} VMs.")
     if headcount.already_there:
         words = ("{count} is already on that node.", "{count} are already on that node.")
         outcome = f"{outcome} {counted(headcount.already_there, *words)}"

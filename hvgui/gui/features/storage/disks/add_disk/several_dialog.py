@@ -29,6 +29,7 @@ from hvgui.gui.jobs.answers.unknowns import Offer
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.experiment.writing.mode import WritingExperimentMode
 from hvgui.gui.jobs.graphs.views import GraphView
+from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.places import cure_for_space
 from hvgui.gui.jobs.vm_table.rows import TargetOption, VmRow, row_names
@@ -71,6 +72,7 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
         self._traffic: dict[VmId, DiskTraffic] = {}
         """The traffic of the VM in view."""
         self.table.list_targets = self._list_volumes
+        self.table.cancel_wanted.connect(self._cancel_disk)
         stage.join(self)
 
     @property
@@ -113,8 +115,18 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
         return disk.file_bytes if disk is not None and disk.kind is DiskKind.FIXED else 0.0
 
     def _row_at(self, number: int) -> VmRow:
-        vm = self.job.vms[number]
-        return disk_row(self.job.cluster, self._draft, vm, self._names[vm])._replace(cure=self._cure_of(vm))
+        job = self.job
+        vm = job.vms[number]
+        row = disk_row(job.cluster, self._draft, vm, self._names[vm])
+        if job.backend.is_simulated and (parts := self._active_parts(vm)):
+            return row._replace(why_not_cancel=job.why_not_cancel(parts))
+        return row._replace(cure=self._cure_of(vm))
+
+    def _active_parts(self, vm: VmId) -> list[JobPart]:
+        return [part for part in self.job.parts if part.vm == vm and part.phase.is_active]
+
+    def _cancel_disk(self, vm: VmId) -> None:
+        self.job.cancel(self._active_parts(vm))
 
     def _list_volumes(self, vm: VmId) -> Iterator[TargetOption[StoragePlace]]:
         return list_volumes(self.job.cluster, self._draft, vm)
