@@ -166,3 +166,5 @@ class Told(msgspec.Struct, frozen=True):
     down_nodes: frozenset[str] = frozenset()
     """The nodes that were down at the last report, whose logs nobody misses."""
     was_unread: bool = False
+    reported_ms: int | None = None
+    """When the reading of `until_ms` was first told, by this computer's clock."""

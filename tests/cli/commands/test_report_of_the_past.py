@@ -12,8 +12,10 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.risk_file import save_risks
+from hvgui.lab.attention.told import HOUR_MS, Told
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.daily.morning import morning_of
+from hvgui.lab.daily.news import telling_of
 from hvgui.lab.forecasts.observed.health_changes import quick_findings
 from hvgui.lab.health.recorded_changes import recorded_changes
 from hvgui.requests.health.report import HealthFinding
@@ -150,3 +152,14 @@ def test_health_and_capacity_of_a_recording_agree_with_its_report(timer: Timer, 
     resources = json.loads(capsys.readouterr().out)["resources"]
     until = min(date.fromisoformat(resource["until"]) for resource in resources if resource["until"])
     assert (until - date(2026, 11, 4)).days == pytest.approx(report["volumes"][0]["days_left"], abs=1)
+
+
+def test_inventory_that_is_no_longer_renewed_is_an_unread_cluster(timer: Timer) -> None:
+    told = Told()
+    reports = []
+    for day, hours in ((2, 1), (2, 13), (2, 25), (2, 49), (5, 73)):
+        timer.findings(day, "")
+        report, told, _ = telling_of(timer.morning, told, hours * HOUR_MS)
+        reports.append(report)
+    assert [report.has_news for report in reports] == [True, False, True, True, True]
+    assert [bool(report.why_unread) for report in reports] == [False, False, True, True, False]
