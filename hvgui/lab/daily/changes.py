@@ -11,7 +11,14 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.reports.daily_report import ReportLine
 from hvgui.lab.attention.news import News
 from hvgui.lab.daily.first_line import Headline
-from hvgui.lab.health.recorded_changes import ChangeTopic, RecordedChange, changes_in, shortened
+from hvgui.lab.health.recorded_changes import (
+    ChangeTopic,
+    RecordedChange,
+    changes_in,
+    replaced_text,
+    replaced_vms,
+    shortened,
+)
 
 
 def all_changes(path: Path) -> tuple[RecordedChange, ...]:
@@ -33,9 +40,10 @@ def deletion_events(changes: Sequence[RecordedChange]) -> dict[str, str]:
 def deletion_headlines(changes: Sequence[RecordedChange], news: News) -> list[Headline]:
     """Return what the first line may say of deleted VMs."""
     names = [name for key, name in deletion_events(changes).items() if key in news.events]
-    if not names:
-        return []
-    return [Headline(f"{list_names(names)} {plural(len(names), 'was', 'were')} deleted", Rating.WARNING)]
+    replaced = replaced_vms(changes)
+    if gone := [name for name in names if name not in replaced]:
+        return [Headline(f"{list_names(gone)} {plural(len(gone), 'was', 'were')} deleted", Rating.WARNING)]
+    return [Headline(replaced_text(names), Rating.WARNING)] if names else []
 
 
 def change_lines(changes: Sequence[RecordedChange], news: News) -> tuple[ReportLine, ...]:

@@ -106,13 +106,17 @@ def described_changes(seen: Sequence[SeenChange], steps: Iterable[StepRecord]) -
 def shortened(changes: Sequence[RecordedChange]) -> list[tuple[ChangeTopic, str]]:
     """Return a few sentences that cover all changes, the most important first."""
     names: dict[ChangeTopic, list[str]] = defaultdict(list)
+    replaced = replaced_vms(changes)
     for change in changes:
-        names[change.topic].append(change.name)
+        if change.name not in replaced or change.topic not in (ChangeTopic.DELETED_VM, ChangeTopic.NEW_VM):
+            names[change.topic].append(change.name)
     lines = []
     # Whoever misses a VM needs its name, however many there are.
     if deleted := names[ChangeTopic.DELETED_VM]:
         verb = plural(len(deleted), "was", "were")
         lines.append((ChangeTopic.DELETED_VM, f"{list_names(deleted, len(deleted))} {verb} deleted."))
+    if replaced:
+        lines.append((ChangeTopic.DELETED_VM, f"{replaced_text(replaced, len(replaced))}, as by a restore."))
     if new := names[ChangeTopic.NEW_VM]:
         verb = plural(len(new), "is", "are")
         lines.append((ChangeTopic.NEW_VM, f"{_named_or_counted(new, 'VM')} {verb} new."))
@@ -123,6 +127,19 @@ def shortened(changes: Sequence[RecordedChange]) -> list[tuple[ChangeTopic, str]
         settings = count_of(owners.total(), "setting")
         lines.append((ChangeTopic.SETTING, f"{settings} of {list_names(list(owners), _MAX_NAMED)} changed."))
     return lines
+
+
+def replaced_vms(changes: Sequence[RecordedChange]) -> list[str]:
+    """Return the names of the deleted VMs that a new VM has now."""
+    deleted = {change.vm: change.name for change in changes if change.topic is ChangeTopic.DELETED_VM}
+    new = {change.name for change in changes if change.topic is ChangeTopic.NEW_VM and change.vm not in deleted}
+    return [name for name in dict.fromkeys(deleted.values()) if name in new]
+
+
+def replaced_text(names: Sequence[str], most_named: int = _MAX_NAMED) -> str:
+    """Return `SQL01 was replaced by a VM of the same name`."""
+    rest = plural(len(names), "was replaced by a VM of the same name", "were replaced by VMs of the same names")
+    return f"{list_names(names, most_named)} {rest}"
 
 
 def _named_or_counted(names: Sequence[str], noun: str) -> str:

@@ -163,3 +163,13 @@ def test_inventory_that_is_no_longer_renewed_is_an_unread_cluster(timer: Timer) 
         reports.append(report)
     assert [report.has_news for report in reports] == [True, False, True, True, True]
     assert [bool(report.why_unread) for report in reports] == [False, False, True, True, False]
+
+
+def test_restored_vm_is_not_just_called_deleted(timer: Timer) -> None:
+    vm = timer.vms[0]
+    timer.run(2)
+    vm["Id"] = "00000000-0000-4000-8000-000000000001"
+    report = json.loads(timer.run(3, "--json")[1])
+    replaced = f"{vm['Name']} was replaced by a VM of the same name"
+    assert [(line["text"], line["is_new"]) for line in report["changes"]] == [(f"{replaced}, as by a restore.", True)]
+    assert "deleted" not in report["answer"]
