@@ -40,8 +40,7 @@ def test_shortened_list_leaves_out_a_vm_that_came_back_and_keeps_one_that_was_re
         setting(6),
     ]
     assert [sentence for _, sentence in shortened(described_changes(seen, ()))] == [
-        "FILE01 was deleted.",
-        "FILE01 is new.",
+        "FILE01 was replaced by a VM of the same name, as by a restore.",
         "4 nodes were patched.",
         "1 setting of WEB03 changed.",
     ]
