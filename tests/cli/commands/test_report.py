@@ -338,3 +338,13 @@ def test_bad_input_gets_a_sentence(arguments: str, why: str, tmp_path: Path, mon
     assert main(["report", *arguments.split()]) == 2
     assert why in capsys.readouterr().err
     assert not [path for path in tmp_path.iterdir() if path.is_file()]
+
+
+@pytest.mark.thorough
+def test_first_line_keeps_the_time_left_when_the_trend_has_caught_up(mornings: Mornings) -> None:
+    fill(mornings, "Volume4", 0.3)
+    for share in (0.2, 0.2, 0.2, 0.2, 0.45, 0.45, 0.45, 0.53, 0.61, 0.69, 0.77, 0.85, 0.93):
+        mornings.next_morning()
+        fill(mornings, "Volume2", share)
+        answer = mornings.report()["answer"]
+    assert answer == "PRACTICE: Volume2 will be full in 14 hours"
