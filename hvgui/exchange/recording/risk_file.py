@@ -3,6 +3,7 @@
 A recording has one writer, so the window can't add to one that `hvgui follow` holds. Any program may replace this file.
 """
 
+import os
 from pathlib import Path
 
 import msgspec
@@ -27,11 +28,25 @@ def risks_path(recording: Path) -> Path:
 
 def load_risks(recording: Path, cluster: str) -> AcceptedRisks:
     """Return the accepted risks. A file that can't be read has none, so that it hides no finding."""
-    try:
-        stored = msgspec.json.decode(risks_path(recording).read_bytes(), type=_StoredRisks)
-    except OSError, ValueError, msgspec.DecodeError:
+    stored = _stored_risks(recording)
+    if stored is None or stored.cluster.casefold() != cluster.casefold():
         return AcceptedRisks()
-    return stored.accepted if stored.cluster.casefold() == cluster.casefold() else AcceptedRisks()
+    return stored.accepted
+
+
+def unread_risks_sentence(recording: Path) -> str:
+    """Return why accepted findings are open again. Empty: the file can be read, or there is none."""
+    path = risks_path(recording)
+    if not os.path.lexists(path) or _stored_risks(recording) is not None:
+        return ""
+    return f"{path.name} can't be read, so its accepted risks are open again. Check the file, or accept them anew."
+
+
+def _stored_risks(recording: Path) -> _StoredRisks | None:
+    try:
+        return msgspec.json.decode(risks_path(recording).read_bytes(), type=_StoredRisks)
+    except OSError, ValueError, msgspec.DecodeError:
+        return None
 
 
 def save_risks(recording: Path, cluster: str, risks: AcceptedRisks) -> None:

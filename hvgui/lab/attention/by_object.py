@@ -1,7 +1,7 @@
 """Splits Health's findings into one entry for each object, and says for which objects a look can be trusted."""
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
@@ -14,7 +14,7 @@ from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE, check_of
 from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.rules.knowledge.gaps import is_of_absent_nodes, open_gaps_on
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.attention.absent_nodes import KINDS_OF_RESERVE, is_present
 from hvgui.lab.attention.news import Look, News
 from hvgui.lab.attention.told import ToldFinding
@@ -44,7 +44,8 @@ def look_of(
     """Return Health's findings on a cluster for `news_for`. `logged_kinds` only restate last week's incidents."""
     found = entries_of(cluster, (finding for finding in findings if not finding.is_accepted), logged_kinds)
     accepted = entries_of(cluster, (finding for finding in findings if finding.is_accepted))
-    return Look(found, _Checked(cluster).covers, accepted, explained_keys)
+    checked = _Checked(cluster)
+    return Look(found, checked.covers, accepted, explained_keys, checked.recovery_text)
 
 
 def entries_of(
@@ -132,6 +133,16 @@ class _Checked:
         if kind in KINDS_OF_RESERVE and not self._has_all_nodes(in_service=True):
             return False
         return self._can_show(record, kind, needs) and self._was_read(needs, record)
+
+    def recovery_text(self, ended: Sequence[ToldFinding]) -> str:
+        """Return that the VMs or nodes of an ended finding are back. Empty: it's of another kind, or they aren't."""
+        records = [self._records.get(told.object_id) for told in ended]
+        names = list_names([record.name for record in records if record is not None])
+        if ended[0].cause == VM_OFF and all(isinstance(vm, VirtualMachine) and vm.is_running for vm in records):
+            return f"{names} {plural(len(ended), 'runs', 'run')} again"
+        if ended[0].cause == "node" and all(isinstance(node, Node) and node.state is NodeState.UP for node in records):
+            return f"{names} {plural(len(ended), 'is', 'are')} back in service"
+        return ""
 
     def _can_show(self, record: VirtualMachine | Node | Volume, kind: str, needs: Collection[Topic]) -> bool:
         if isinstance(record, Volume):

@@ -36,6 +36,8 @@ class Look(NamedTuple):
     accepted: Sequence[ToldFinding] = ()
     explained_keys: Collection[str] = ()
     """The findings that only follow from maintenance, or from an outage that was told. They wait while that lasts."""
+    recovery_text: Callable[[Sequence[ToldFinding]], str] = lambda _: ""
+    """For the entries of a finding that has ended: `Ending.recovery`."""
 
 
 class Present(NamedTuple):
@@ -65,6 +67,8 @@ class Ending(NamedTuple):
     text: str
     """Without a full stop."""
     is_news: bool
+    recovery: str = ""
+    """What is true now, such as `SQL01 runs again`. Empty: there are no plainer words than that `text` has ended."""
 
 
 @dataclass
@@ -209,7 +213,7 @@ def _add_findings(news: News, reader: Reader, look: Look, now_ms: int) -> None:
     kept |= remembered
     lasting = [told for identity, told in known.items() if identity not in missing]
     lasting += filter(_is_open, remembered.values())
-    news.endings = _endings(ended, {told.key for told in lasting})
+    news.endings = _endings(ended, {told.key for told in lasting}, look)
     news.is_first = is_first and reader.wants_overview
     news.told = replace(news.told, findings=kept)
 
@@ -286,7 +290,7 @@ def _check_and_object(entry: ToldFinding) -> tuple[str, str]:
     return entry.cause if check is None else check.title, entry.object_id
 
 
-def _endings(ended: Iterable[ToldFinding], lasting_keys: Collection[str]) -> list[Ending]:
+def _endings(ended: Iterable[ToldFinding], lasting_keys: Collection[str], look: Look) -> list[Ending]:
     by_key: dict[str, list[ToldFinding]] = {}
     for told in ended:
         by_key.setdefault(told.key or told.cause, []).append(told)
@@ -299,7 +303,7 @@ def _endings(ended: Iterable[ToldFinding], lasting_keys: Collection[str]) -> lis
             names = list_names([entry.name for entry in entries])
             subject = check.title if check else "Something wasn't read"
             text = f"{subject} (for {names})"
-        endings.append(Ending(key, text, is_news=not entries[0].is_logged))
+        endings.append(Ending(key, text, not entries[0].is_logged, look.recovery_text(entries)))
     return endings
 
 

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.values.calendar import WEEK_NS
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.recognition import FileKind, kind_of
+from hvgui.exchange.recording.risk_file import unread_risks_sentence
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
 from hvgui.lab.daily.changes import all_changes
@@ -42,6 +43,8 @@ class Morning(NamedTuple):
     patch_night: LastPatchNight | None = None
     changes: tuple[RecordedChange, ...] = ()
     """All that its recording has, with moments in Unix time."""
+    why_no_risks: str = ""
+    """Empty unless the file of its accepted risks can't be read."""
 
 
 class UnreadMorning(NamedTuple):
@@ -62,15 +65,17 @@ def morning_of(named: str, on_progress: Progress, risks: LabRisks | None = None)
     if not has_read_a_node(cluster):
         return UnreadMorning(cluster.name, NO_NODE_ANSWERED)
     patch_night = None
+    why_no_risks = ""
     changes: tuple[RecordedChange, ...] = ()
     if kind_of(Path(named)) is FileKind.RECORDING:
         patch_night = last_patch_night(Path(named))
         changes = all_changes(Path(named))
+        why_no_risks = unread_risks_sentence(Path(named))
         history = recorded_incidents(Path(named))
     else:
         history = incidents_of_lab(cluster, logged_account(cluster) or WhatHappened(began_ns=0, ended_ns=0))
     health = check_health(world, on_progress)
-    return Morning(cluster, health, history, _logged_kinds(cluster, history), patch_night, changes)
+    return Morning(cluster, health, history, _logged_kinds(cluster, history), patch_night, changes, why_no_risks)
 
 
 def has_read_a_node(cluster: Cluster) -> bool:

@@ -1,5 +1,6 @@
 """The finding on VMs that should run, and don't. Only a real cluster's past tells, so no lab and no job has it."""
 
+import math
 from collections import defaultdict
 from collections.abc import Iterator
 from datetime import UTC, datetime, tzinfo
@@ -12,7 +13,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.records.watched_past import VM_OFF, OpenStop
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.rules.vms.partners import is_last_of_partners
-from hvgui.cluster.rules.vms.protection import age_text
+from hvgui.cluster.rules.vms.protection import HOUR_SECONDS, age_text
 from hvgui.cluster.values.calendar import format_day
 from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, on_vm, one_if_many, with_button
 from hvgui.requests.health.report import HealthFinding
@@ -58,7 +59,8 @@ def _finding(cluster: Cluster, vm: VirtualMachine, stop: OpenStop, now_ms: int) 
     began = datetime.fromtimestamp(stop.began_ms / 1000, _zone_of(cluster))
     habit = f"It {'stopped' if stop.is_exact else 'was first seen so'} at {began:%H:%M} on {format_day(began.date())}."
     if stop.usual_ms >= _GRACE_MS:
-        habit += f" It usually runs again within {age_text(stop.usual_ms // 1000)}."
+        usual_seconds = math.ceil(stop.usual_ms / 1000 / HOUR_SECONDS) * HOUR_SECONDS
+        habit += f" It usually runs again within {age_text(usual_seconds)}."
     verb = "Resume" if vm.state is VmState.PAUSED else "Start"
     advice = f"{verb} {vm.name}, unless it's meant to be off."
     return on_vm(VM_OFF, vm, severity, title, f"{habit} {why}".rstrip(), advice, Urgency.NOW)

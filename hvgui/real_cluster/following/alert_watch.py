@@ -264,10 +264,21 @@ class AlertWatch:
         news = self._ask(Present(now_ms, is_read=None, look=look))
         alerts = []
         if news.findings:
-            alerts.append(_of_findings([found for found in checked.findings if found.key in news.findings], news))
+            new = [self._with_maintenance(found, now_ms) for found in checked.findings if found.key in news.findings]
+            alerts.append(_of_findings(new, news))
         if news.endings:
             alerts.append(_of_endings(news.endings))
         return alerts
+
+    def _with_maintenance(self, finding: HealthFinding, now_ms: int) -> HealthFinding:
+        """Health doesn't know that a node was emptied before it went down, and would have it repaired."""
+        absences = self.alerted.absences
+        if finding.kind != "node" or finding.subject not in (self._down or ()):
+            return finding
+        if not absences.was_in_maintenance(finding.subject, now_ms):
+            return finding
+        advice = "It was paused and empty before, as for maintenance. Check whether its restart is stuck, or it's off."
+        return replace(finding, fix=replace(finding.fix, advice=advice))
 
     def _in_maintenance(
         self, status: FollowingStatus, outages: Collection[IncidentAccount], now_ms: int
@@ -298,6 +309,8 @@ def _of_findings(findings: Sequence[HealthFinding], news: News) -> Alert:
 
 
 def _of_endings(endings: Sequence[Ending]) -> Alert:
-    subject = f"{len(endings):,} {plural(len(endings), 'finding is', 'findings are')} no longer critical"
+    subject = f"{len(endings):,} findings are no longer critical"
+    if len(endings) == 1:
+        subject = endings[0].recovery or f"No longer critical: {endings[0].text}"
     lines = tuple(f"No longer critical: {ending.text}." for ending in endings)
     return Alert(AlertTopic.FINDINGS_GONE, Message(subject, lines, Rating.GOOD))

@@ -11,7 +11,7 @@ from hvgui.cluster.rules.storage.space_runway import space_runway
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.recording import Recording
-from hvgui.exchange.recording.risk_file import save_risks
+from hvgui.exchange.recording.risk_file import risks_path, save_risks
 from hvgui.lab.attention.told import HOUR_MS, Told
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.daily.morning import morning_of
@@ -173,3 +173,9 @@ def test_restored_vm_is_not_just_called_deleted(timer: Timer) -> None:
     replaced = f"{vm['Name']} was replaced by a VM of the same name"
     assert [(line["text"], line["is_new"]) for line in report["changes"]] == [(f"{replaced}, as by a restore.", True)]
     assert "deleted" not in report["answer"]
+
+
+def test_damaged_file_of_risks_is_named(timer: Timer) -> None:
+    assert "-risks" not in timer.run(2)[1]
+    risks_path(timer.recording).write_text("{", "utf-8")
+    assert "office.hvrec-risks can't be read" in timer.run(3)[1]

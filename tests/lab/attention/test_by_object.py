@@ -114,3 +114,18 @@ def test_reading_only_clears_what_it_could_have_shown(record, key, kind, changes
     for change in changes:
         record = change(record)
     assert look_of(Cluster(record), []).was_checked(told) is was_checked
+
+
+@pytest.mark.parametrize(
+    ("key", "kind", "text"),
+    [
+        ("vm-off:{vm}", "vm", "{} runs again"),
+        ("node:{node}", "node", "{} is back in service"),
+        ("old-backup", "vm", ""),
+    ],
+)
+def test_end_is_put_plainly_if_the_object_is_back(record, key, kind, text) -> None:
+    ended = entries(record, key, kind)
+    assert look_of(Cluster(record), ()).recovery_text(ended) == text.format(ended[0].name)
+    paused = tuple(replace(node, state=NodeState.PAUSED) for node in record.nodes)
+    assert not look_of(Cluster(replace(record, nodes=paused, vms=())), ()).recovery_text(ended)

@@ -16,12 +16,12 @@ from tests.harness.real_cluster.mornings import few_vms
 NOW_MS = 1_000 * HOUR_MS
 
 
-def stopped(count: int = 1, *, hours: float = 2, usual_hours: int = 0, **fields: object) -> Cluster:
+def stopped(count: int = 1, *, hours: float = 2, usual_hours: float = 0, **fields: object) -> Cluster:
     """Return a cluster whose last VMs have been off for a while. They are ordinary ones, apart from `fields`."""
     record = few_vms(12)
     plain = {"state": VmState.OFF, "assigned_bytes": 0, "priority": Priority.MEDIUM, "anti_affinity": ()}
     off = [replace(vm, **plain | fields) for vm in record.vms[-count:]]
-    stop = OpenStop(round(NOW_MS - hours * HOUR_MS), usual_ms=usual_hours * HOUR_MS)
+    stop = OpenStop(round(NOW_MS - hours * HOUR_MS), usual_ms=round(usual_hours * HOUR_MS))
     past = WatchedPast(NOW_MS, {vm.guid.lower(): stop for vm in off})
     return Cluster(replace(record, vms=(*record.vms[:-count], *off), readings=Readings(watched=past)))
 
@@ -53,3 +53,8 @@ def test_vm_that_is_meant_to_be_off_leaves_the_group() -> None:
     meant = AcceptRisk("vm-off:an old name", objects=object_keys(cluster, group)[:1])
     cluster.put(meant.risks_after(cluster.accepted_risks))
     assert sorted(len(finding.objects) for finding in left_off_findings(cluster, 0)) == [1, 4]
+
+
+def test_usual_length_is_not_understated() -> None:
+    (finding,) = left_off_findings(stopped(hours=9, usual_hours=6.9), 0)
+    assert "within 7 hours" in finding.consequence

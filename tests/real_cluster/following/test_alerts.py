@@ -134,7 +134,7 @@ def test_critical_finding_is_told_once_and_so_is_its_end(following: Following) -
     following.restart()
     following.fill(0.5)
     assert following.told_in(240, every=30) == [], "It may come back."
-    assert following.told_in(780, every=30) == ["1 finding is no longer critical"]
+    assert following.told_in(780, every=30) == ["No longer critical: Volume1 is 99 % full"]
     following.fill(0.99)
     assert following.told_in(240, every=30) == ["Volume1 is 99 % full"]
 
@@ -191,6 +191,11 @@ def test_node_that_stays_down_for_an_hour_is_an_alert(following: Following) -> N
     following.told_in(30)
     assert drain_and_shut_down(following) + following.told_in(2880, every=60) == []
     assert following.told_in(720, every=60) == ["HV01 is down"]
+    assert "as for maintenance" in following.web.posts[-1]["message"]
+    following.simulated.apply(PowerOnNode(0))
+    assert following.told_in(420, every=60) == []
+    following.simulated.apply(ResumeNode(0))
+    assert following.told_in(900, every=60) == ["HV01 is back in service"]
 
 
 def test_second_node_ends_the_quiet_of_maintenance(following: Following) -> None:
