@@ -22,6 +22,7 @@ from hvgui.requests.core.problems import NOT_READ
 from hvgui.requests.findings.parts import of_node, of_vm, of_volume
 from hvgui.requests.health.report import HealthFinding, HealthObject
 from hvgui.requests.health.risks import object_key
+from hvgui.requests.verdicts.host_statements import DRIVE_CAN_FILL
 
 _NUMBER_OF_NAMESAKE = re.compile(r" #[0-9]+$")
 _MAX_NAMES = 12
@@ -44,8 +45,17 @@ def look_of(
     """Return Health's findings on a cluster for `news_for`. `logged_kinds` only restate last week's incidents."""
     found = entries_of(cluster, (finding for finding in findings if not finding.is_accepted), logged_kinds)
     accepted = entries_of(cluster, (finding for finding in findings if finding.is_accepted))
-    checked = _Checked(cluster)
+    if cluster.accepted_risks.risks:
+        accepted += (entry for entry in found if _is_accepted_alone(cluster, entry))
+        found = [entry for entry in found if not _is_accepted_alone(cluster, entry)]
+    checked = _Checked(cluster, has_full_place=any(finding.kind == "volume-full" for finding in findings))
     return Look(found, checked.covers, accepted, explained_keys, checked.recovery_text)
+
+
+def _is_accepted_alone(cluster: Cluster, entry: ToldFinding) -> bool:
+    """A finding that has spread is open again, but it's no news for the objects for which it was accepted."""
+    risks = cluster.accepted_risks.sharing(entry.key, (entry.object_id,))
+    return any(risk.reaches(entry.severity.value) for risk in risks)
 
 
 def entries_of(
@@ -116,8 +126,9 @@ def _lasting_id(cluster: Cluster, thing: HealthObject) -> str:
 class _Checked:
     """Knows which findings a reading would have shown. A silent node looks like mended findings and deleted VMs."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, *, has_full_place: bool) -> None:
         self._cluster = cluster
+        self._has_full_place = has_full_place
 
     def covers(self, told: ToldFinding) -> bool:
         """Return whether the object of an earlier entry was checked for its cause, or is known to be deleted."""
@@ -130,6 +141,8 @@ class _Checked:
         record = self._records.get(told.object_id.partition(_PART_OF_VM)[0])
         if record is None:
             return self._has_whole_lists
+        if kind == DRIVE_CAN_FILL and self._has_full_place:
+            return False  # Health doesn't say of a full drive that it can fill up.
         if kind in KINDS_OF_RESERVE and not self._has_all_nodes(in_service=True):
             return False
         return self._can_show(record, kind, needs) and self._was_read(needs, record)

@@ -198,7 +198,7 @@ def _add_findings(news: News, reader: Reader, look: Look, now_ms: int) -> None:
             news.findings.setdefault(entry.key, []).append(entry.name)
             awareness = Awareness.RETURNED if told and _comes_and_goes(told, now_ms) else Awareness.TOLD
             kept[identity] = replace(entry, awareness=awareness, news_ms=now_ms)
-            joined.add(_check_and_object(entry))
+            joined |= {_check_and_object(entry), (entry.key, entry.name)}
         else:
             kept[identity] = _renewed(told, entry, reader, now_ms)
 
@@ -206,8 +206,8 @@ def _add_findings(news: News, reader: Reader, look: Look, now_ms: int) -> None:
     missing = {
         identity: told
         for identity, told in known.items()
-        # A volume that was rising fast and is full now has no good news.
-        if identity not in still_there and _check_and_object(told) not in joined
+        # A volume that was rising fast and is full now has no good news, nor has a restored VM with the same finding.
+        if identity not in still_there and joined.isdisjoint((_check_and_object(told), (told.key, told.name)))
     }
     remembered, ended = _sort_out(missing, reader, look, now_ms)
     kept |= remembered

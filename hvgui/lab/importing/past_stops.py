@@ -11,6 +11,7 @@ from typing import NamedTuple
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.records.watched_past import OpenStop
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt
+from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS, StateChanges, VmSighting
 from hvgui.exchange.recording.step_records import (
     RealStepKind,
@@ -27,6 +28,8 @@ _RUNS_AFTER_EVENT = {
 }
 """Hyper-V has started, resumed or restored a VM; or turned it off, shut it down, saved or paused it."""
 _ID_FIELD = 1
+_LONGEST_RESTORE_MS = DAY_MS
+"""A VM that gets the name of a deleted one later than this is another machine."""
 
 
 class _Mark(NamedTuple):
@@ -46,11 +49,27 @@ class PastStops:
         self._stopping_steps: dict[str, dict[str, int]] = defaultdict(dict)
         """For each VM: when the steps were sent that were meant to leave it stopped, by their IDs."""
         self._failed_steps: set[str] = set()
+        self._names: dict[str, str] = {}
+        self._deleted: dict[str, tuple[str, int]] = {}
+        """For each name: the VM that had it, and when a poll first missed that."""
 
     def add_poll(self, changes: StateChanges) -> None:
         """Note the VMs that have changed in a poll."""
+        for vm in changes.gone_vms:
+            if vm in self._names:
+                self._deleted[self._names[vm]] = vm, changes.time_ms
         for sighting in changes.vms:
+            if sighting.vm not in self._names:
+                self._inherit(sighting, changes.before_ms)
+            self._names[sighting.vm] = sighting.vm_name.casefold()
             self._add_sighting(sighting, changes)
+
+    def _inherit(self, sighting: VmSighting, absent_ms: int) -> None:
+        """A restored VM has a new ID, and should run if the one that it replaces should."""
+        replaced, deleted_ms = self._deleted.pop(sighting.vm_name.casefold(), ("", 0))
+        if replaced and absent_ms - deleted_ms <= _LONGEST_RESTORE_MS:
+            self._marks[sighting.vm] |= self._marks[replaced]
+            self._stopping_steps[sighting.vm] |= self._stopping_steps[replaced]
 
     def _add_sighting(self, sighting: VmSighting, changes: StateChanges) -> None:
         state = None if sighting.is_last_known else sighting.state

@@ -179,3 +179,15 @@ def test_damaged_file_of_risks_is_named(timer: Timer) -> None:
     assert "-risks" not in timer.run(2)[1]
     risks_path(timer.recording).write_text("{", "utf-8")
     assert "office.hvrec-risks can't be read" in timer.run(3)[1]
+
+
+def test_vm_that_is_restored_and_left_off_still_should_run(timer: Timer) -> None:
+    vm = timer.vms[0]
+    timer.run(2)
+    vm["State"] = "Off"
+    timer.run(3)
+    timer.run(4)
+    vm["Id"] = "00000000-0000-4000-8000-000000000001"
+    report = json.loads(timer.run(5, "--json")[1])
+    key = f"vm-off:{vm['Name'].casefold()}"
+    assert [key in {line["key"] for line in report[part]} for part in ("new", "gone")] == [True, False]

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.nodes import NodeState
@@ -129,3 +130,17 @@ def test_end_is_put_plainly_if_the_object_is_back(record, key, kind, text) -> No
     assert look_of(Cluster(record), ()).recovery_text(ended) == text.format(ended[0].name)
     paused = tuple(replace(node, state=NodeState.PAUSED) for node in record.nodes)
     assert not look_of(Cluster(replace(record, nodes=paused, vms=())), ()).recovery_text(ended)
+
+
+def test_drive_that_has_become_full_can_still_fill_up(record) -> None:
+    (told,) = entries(record, "drive-can-fill", "vm")
+    full = HealthFinding("volume-full:d", HealthSeverity.WARNING, "", "", (), HealthFix(""))
+    assert [look_of(Cluster(record), findings).was_checked(told) for findings in ([], [full])] == [True, False]
+
+
+def test_accepted_vm_stays_accepted_in_a_group_that_is_open(record) -> None:
+    risks = AcceptedRisks((AcceptedRisk("old-backup:an old name", objects=("vm guid-0",)),))
+    group = HealthFinding("old-backup", HealthSeverity.WARNING, "", "", tuple(map(of_vm, record.vms)), HealthFix(""))
+    look = look_of(Cluster(replace(record, accepted_risks=risks)), [group])
+    assert [entry.object_id for entry in look.found] == ["vm guid-1"]
+    assert [entry.object_id for entry in look.accepted] == ["vm guid-0"]
