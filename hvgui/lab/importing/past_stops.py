@@ -50,16 +50,19 @@ class PastStops:
         """For each VM: when the steps were sent that were meant to leave it stopped, by their IDs."""
         self._failed_steps: set[str] = set()
         self._names: dict[str, str] = {}
+        """Of the VMs in the last poll."""
         self._deleted: dict[str, tuple[str, int]] = {}
         """For each name: the VM that had it, and when a poll first missed that."""
 
     def add_poll(self, changes: StateChanges) -> None:
         """Note the VMs that have changed in a poll."""
-        for vm in changes.gone_vms:
-            if vm in self._names:
-                self._deleted[self._names[vm]] = vm, changes.time_ms
+        gone = set(changes.gone_vms)
+        if changes.previous_ms is None:
+            gone = self._names.keys() - {sighting.vm for sighting in changes.vms}
+        for vm in sorted(gone & self._names.keys()):
+            self._deleted[self._names.pop(vm)] = vm, changes.time_ms
         for sighting in changes.vms:
-            if sighting.vm not in self._names:
+            if sighting.vm not in self._states:
                 self._inherit(sighting, changes.before_ms)
             self._names[sighting.vm] = sighting.vm_name.casefold()
             self._add_sighting(sighting, changes)

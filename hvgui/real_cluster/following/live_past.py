@@ -50,7 +50,7 @@ class LivePast:
     def added_to(self, record: ClusterRecord, reading: LightReading) -> ClusterRecord:
         """Use the next completed poll, and return its cluster with the past."""
         changes = self._states.changes(reading)
-        if changes is not None and changes.vms:
+        if changes is not None and (changes.vms or changes.gone_vms):
             self._watch.stops.add_poll(changes)
             self._with_past = None
         if self._with_past is None or self._plain is not record.readings:
