@@ -157,7 +157,7 @@ def test_health_and_capacity_of_a_recording_agree_with_its_report(timer: Timer, 
 def test_inventory_that_is_no_longer_renewed_is_an_unread_cluster(timer: Timer) -> None:
     told = Told()
     reports = []
-    for day, hours in ((2, 1), (2, 13), (2, 25), (2, 49), (5, 73)):
+    for day, hours in ((2, 1), (2, 25), (2, 49), (2, 73), (6, 97)):
         timer.findings(day, "")
         report, told, _ = telling_of(timer.morning, told, hours * HOUR_MS)
         reports.append(report)
