@@ -203,3 +203,22 @@ def test_vm_that_is_taken_along_unselected_is_named_and_awaited(qtbot, furnished
     assert companion in dialog.job.expected_tasks
     _finish(qtbot, dialog)
     assert dialog.brief().sentence == "2 of 2 VMs moved"
+
+
+def test_vm_that_a_rule_keeps_from_the_common_target_is_cured_in_its_row(qtbot, furnished) -> None:
+    app = furnished(sample("todays-business"))
+    vms = [vm for vm in cluster_of(app).vms.values() if vm.name.startswith("APP")]
+    first, second = [vm.id for vm in vms if vm.owner == 0][:2]
+    rival = next(vm.id for vm in vms if vm.owner == 1)
+    app.bridge.submit(AddAffinityRule(name="Apart", kind=AffinityKind.DIFFERENT_NODE, vms=(second, rival)))
+    qtbot.waitUntil(lambda: any(rule.name == "Apart" for rule in cluster_of(app).affinity.rules))
+    dialog, table = _open(qtbot, app, "vm.live-migrate-ask", [first, second])
+    dialog.page.form.targets.target_chosen.emit(1)
+    _settle(qtbot, dialog)
+
+    table.rows()[1].cure.apply()
+    _settle(qtbot, dialog)
+
+    targets = {request.vm: request.to for request in dialog.job.draft.requests}
+    assert targets[first] == 1 and targets[second] != 1
+    assert not dialog.job.draft.choices.ignores_rules

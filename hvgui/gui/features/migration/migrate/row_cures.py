@@ -1,15 +1,19 @@
 """Where Migrate offers a cure for several VMs: in the row that it changes, or on the card if it changes the form."""
 
 import dataclasses
+from itertools import islice
 
 from msgspec.structs import replace
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.refused_plan import find_fix, refusal_of
+from hvgui.gui.jobs.draft import MAX_OTHER_NODES
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
+from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.placing.migration_bookings import Migration
@@ -63,11 +67,23 @@ class RowCures:
         if plan.shortage and not draft.can_be_checked_again:
             return None  # Untried, it might take the room of another row.
         fix = find_fix(cluster, refusal_of(cluster, choices, plan), draft)
-        if fix is None or not isinstance(fix.instead, Migration):
+        if fix is not None and not isinstance(fix.instead, Migration):
             return fix
-        if plan.request is None or replace(plan.request, to=fix.instead.to) != fix.instead:
-            return None  # The type and the network are choices for all.
-        return dataclasses.replace(fix, label=tr("Move it to {node}", node=node_name(cluster, fix.instead.to)))
+        if plan.request is None:
+            return None
+        instead = None if fix is None else fix.instead
+        if fix is not None and isinstance(instead, Migration) and replace(plan.request, to=instead.to) == instead:
+            return dataclasses.replace(fix, label=self._label_for(instead))
+        # The type, the network and the rules are choices for all.
+        if not draft.can_be_checked_again or plan.vm not in cluster.vms:
+            return None
+        others = (replace(plan.request, to=node) for node in HostRatings(cluster).ranked(cluster.vms[plan.vm]))
+        possible = islice((request for request in others if not request.refusals(cluster)), MAX_OTHER_NODES)
+        fixes = (Fix(self._label_for(request), instead=request) for request in possible)
+        return CureTrial(cluster, draft, plan.refusals[0].code).best_of(fixes)
+
+    def _label_for(self, request: Migration) -> str:
+        return tr("Move it to {node}", node=node_name(self._job.cluster, request.to))
 
     def for_card(self, usual: Fix | None, code: str) -> Fix | None:
         """Return the cure that changes a choice on the left. `usual` is what the card would offer for one VM."""
