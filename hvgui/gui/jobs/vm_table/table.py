@@ -148,7 +148,8 @@ class VmTable[K: Hashable](Graph, QWidget):
         """Another attempt would otherwise move these VMs back, or give them a second disk."""
         retry = self._job.retry
         if retry is not None and self._steering is not None and not self._job.creates_vms:
-            self._steering.tick(retry.finished_vms.intersection(self.model.keys), is_ticked=False)
+            finished = [key for key in self.model.keys if key in retry.finished_vms]
+            self._steering.tick(finished, is_ticked=False)
 
     # Drawing
 
