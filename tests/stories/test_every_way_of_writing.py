@@ -27,6 +27,7 @@ THEIRS = b"A week of somebody's work"
 
 UNDER_OWN_NAMES = {
     "exchange/delivery/addresses.py:save_addresses",
+    "exchange/recording/risk_file.py:save_risks",
     "lab/daily/told.py:save_kept",
     "lab/replay/answers.py:write_replay_lab",
     "real_cluster/steps/self_test/past_results.py:keep_result",

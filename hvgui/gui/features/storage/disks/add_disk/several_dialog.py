@@ -36,6 +36,7 @@ from hvgui.gui.jobs.vm_table.rows import TargetOption, VmRow, row_names
 from hvgui.gui.jobs.vm_table.stage import TableStage
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.graph_dialog import WIDTH_FOR_CARDS
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfSpace
@@ -74,6 +75,7 @@ class SeveralDisksDialog(JobDialog[AddDiskJob]):
         self.table.list_targets = self._list_volumes
         self.table.cancel_wanted.connect(self._cancel_disk)
         stage.join(self)
+        self.min_opening_width = WIDTH_FOR_CARDS
 
     @property
     def _draft(self) -> SeveralDisksDraft:

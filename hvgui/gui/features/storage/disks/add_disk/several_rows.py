@@ -35,6 +35,8 @@ def disk_row(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId, name: str) ->
         target = place.name_in(cluster) if place.exists_in(cluster) else ""
         row = row._replace(cells=[*row.cells, Cell(slot_text(disk.slot))], target=target)
     if refusal is not None:
+        if vm not in draft.choices.pinned:  # The reason needs the room, unless the user may want to take a choice back.
+            row = row._replace(cells=row.cells[:1], target="")
         return row._replace(rating=Rating.WARNING, reason=refusal.message, tip=refusal.remedy)
     if vm not in cluster.vms:
         return row._replace(reason=tr("This virtual machine is no longer in the cluster."))
