@@ -4,27 +4,42 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from hvgui.cluster.records.vms import growth_at_start
+from hvgui.cluster.records.vms import growth_at_start, memory_file_volume
 from hvgui.cluster.results.afterward import AfterwardAnswer, days_by_place_name
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, put_used_bytes
+from hvgui.cluster.values.ids import VolumeId
 from hvgui.engine.procedures.migration.storage_migration import StorageMigration
 from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure
 from hvgui.engine.state.world import World
 from hvgui.requests.checks.storage.volume_choice import SpaceConcern
 from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.migration.storage_migration import unreserved_bytes
+from hvgui.requests.migration.storage_migration import MoveStorage, unreserved_bytes
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 
 _SHARE_CODES = (LITTLE_ROOM, FILLS_VOLUME)
 _SPACE_CODES = (*_SHARE_CODES, "overcommitted")
 
 
 class SpaceOfAll(NamedTuple):
-    """What the check of a job's last request says on space, once the other requests have ended."""
+    """What the check of a job's last request for a volume says on space, once the other requests have ended."""
 
     warnings: Sequence[Problem] = ()
     relieved: Collection[str] = ()
     """The names of the places that have more room by then, because a move copies files that are already there."""
+
+
+def find_last_for_each_volume(requests: Sequence[Request]) -> list[Request]:
+    """Return the requests whose checks see all that a job of several brings to their volumes."""
+    if len(requests) < 2:
+        return []
+    return list({_target_volume(request): request for request in requests}.values())
+
+
+def _target_volume(request: Request) -> VolumeId | None:
+    if isinstance(request, ImportVm):
+        return memory_file_volume(request.machine)
+    return request.volume if isinstance(request, CloneVm | MoveStorage) else None
 
 
 def check_beside_late_files(world: World, request: Request) -> SpaceOfAll:

@@ -1,14 +1,19 @@
 """The warning on space of several moves counts all that they leave on their target."""
 
+from uuid import UUID
+
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.forecasts.trial.job_trial import JobTrial
 from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
 
@@ -53,3 +58,40 @@ def test_second_copy_of_a_file_that_stays_on_its_volume_does_not_last(present_gi
     volume = trial.fork.cluster.volumes[VOLUME2]
     assert (volume.used_bytes / volume.size_bytes > 0.85) is warns
     assert [warning.option.left_bytes for warning in warnings] == [volume.size_bytes - volume.used_bytes] * warns
+
+
+def _warned_left_bytes(trial):
+    warnings = (problem for problem in trial.problems if problem.code in (LITTLE_ROOM, FILLS_VOLUME))
+    return {warning.subject: warning.option.left_bytes for warning in warnings}
+
+
+@pytest.mark.parametrize("then_start", [False, True])
+def test_copies_on_several_volumes_are_warned_of_with_what_each_volume_has_afterward(then_start):
+    original = replace(guest_of(0, 20), state=VmState.OFF, assigned_bytes=0)
+    cluster = cluster_with(original, guest_of(1, 860), guest_of(2, 860, VOLUME2))
+    copies = [
+        CloneVm(original.id, f"C{number}", str(UUID(int=number + 100)), volume=volume, then_start=then_start)
+        for number, volume in enumerate((VOLUME1, VOLUME1, VOLUME2, VOLUME2))
+    ]
+    trial = JobTrial(new_world(cluster.record(), 1), copies, Recorder())
+    for copy in copies:
+        assert trial.apply(copy).accepted
+    warned = _warned_left_bytes(trial)
+
+    trial.run_to_end(lambda: False)
+
+    after = trial.fork.cluster
+    assert [vm.is_running for vm in after.vms.values()][-4:] == [then_start] * 4
+    assert warned == {volume.name: volume.size_bytes - volume.used_bytes for volume in after.volumes.values()}
+
+
+def test_moves_to_several_volumes_count_the_memory_files_on_each():
+    movers = (guest_of(0, 20), guest_of(1, 20), guest_of(2, 20, VOLUME2))
+    cluster = cluster_with(*movers, guest_of(3, 860, VOLUME2))
+    moves = [MoveStorage(vm.id, volume) for vm, volume in zip(movers, (VOLUME2, VOLUME2, VOLUME1), strict=True)]
+    trial = JobTrial(new_world(cluster.record(), 1), moves, Recorder())
+    for move in moves:
+        assert trial.apply(move).accepted
+
+    # The third VM only leaves at the end of its move.
+    assert _warned_left_bytes(trial) == {"Volume2": (1024 - 860 - 3 * 20) * GIB}
