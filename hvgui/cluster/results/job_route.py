@@ -1,14 +1,14 @@
 """The route of a job that writes files, and the device that limits it. Forecasts and samples share this."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
 import msgspec
 import numpy as np
 
-from hvgui.cluster.results.devices import Device, DeviceLoad
+from hvgui.cluster.results.devices import Device, DeviceLoad, TaskRoute
 from hvgui.cluster.results.metrics import Column, DiskActivity
 from hvgui.cluster.values.ids import VmId
 
@@ -26,6 +26,8 @@ class JobRoute(NamedTuple):
     """The route of a job in one second. If several of its tasks run at once, the busiest devices stand for all."""
 
     stops: tuple[Stop, ...]
+    vms_by_devices: Mapping[tuple[Device, ...], frozenset[VmId]]
+    """The VMs whose bytes cross the same devices, in the order of `TaskRoute.devices`."""
 
     @property
     def source(self) -> Stop | None:
@@ -52,6 +54,26 @@ class JobRoute(NamedTuple):
         """Return the stop at a device. None: the route doesn't cross it."""
         return next((stop for stop in self.stops if stop.device == device), None)
 
+    def count_vms_at(self, device: Device) -> int:
+        """Return how many of the job's VMs cross a device."""
+        return sum(len(vms) for devices, vms in self.vms_by_devices.items() if device in devices)
+
+    def part_of(self, vm: VmId) -> JobRoute | None:
+        """Return only the stops of one VM, whose rates remain those of all. None: it writes nothing in this second."""
+        devices = next((devices for devices, vms in self.vms_by_devices.items() if vm in vms), None)
+        if devices is None:
+            return None
+        own = TaskRoute(devices, 0.0)
+        stops = (
+            stop._replace(
+                read_bytes_per_second=stop.read_bytes_per_second if stop.device == own.source else 0.0,
+                written_bytes_per_second=stop.written_bytes_per_second if stop.device == own.destination else 0.0,
+            )
+            for stop in self.stops
+            if stop.device in devices
+        )
+        return self._replace(stops=tuple(stops))
+
 
 def _busiest(stops: Iterable[Stop]) -> Stop | None:
     return max(stops, key=lambda stop: (stop.load.is_full, stop.load.busy_share), default=None)
@@ -59,17 +81,19 @@ def _busiest(stops: Iterable[Stop]) -> Stop | None:
 
 def read_job_route(disks: DiskActivity, own_vms: Collection[VmId]) -> JobRoute | None:
     """Return the route of the tasks on these VMs. None: they write nothing in this second."""
-    tasks = [route for vm, route in disks.task_routes.items() if vm in own_vms and route.bytes_per_second]
+    tasks = {vm: route for vm, route in disks.task_routes.items() if vm in own_vms and route.bytes_per_second}
     if not tasks:
         return None
     read: dict[Device | None, float] = defaultdict(float)
     written: dict[Device, float] = defaultdict(float)
-    for task in tasks:
+    vms_by_devices: dict[tuple[Device, ...], list[VmId]] = defaultdict(list)
+    for vm, task in tasks.items():
+        vms_by_devices[task.devices].append(vm)
         read[task.source] += task.bytes_per_second
         written[task.destination] += task.bytes_per_second
-    devices = dict.fromkeys(device for task in tasks for device in task.devices)
+    devices = dict.fromkeys(device for crossed in vms_by_devices for device in crossed)
     stops = (Stop(device, disks.device_loads[device], read[device], written[device]) for device in devices)
-    return JobRoute(tuple(stops))
+    return JobRoute(tuple(stops), {crossed: frozenset(vms) for crossed, vms in vms_by_devices.items()})
 
 
 class RouteSeries(msgspec.Struct, frozen=True, eq=False, dict=True):
@@ -89,6 +113,17 @@ class RouteSeries(msgspec.Struct, frozen=True, eq=False, dict=True):
             return None
         common = max(by_shape.values(), key=len)
         return common[len(common) // 2]
+
+    @cached_property
+    def _typical_by_vm(self) -> dict[VmId, JobRoute | None]:
+        return {}
+
+    def typical_of(self, vm: VmId) -> JobRoute | None:
+        """Return the typical one among a VM's parts of the routes."""
+        if vm not in self._typical_by_vm:
+            parts = [route.part_of(vm) for route in filter(None, self.routes)]
+            self._typical_by_vm[vm] = RouteSeries(routes=parts).typical
+        return self._typical_by_vm[vm]
 
     def traffic_of(self, device: Device) -> Column:
         """Return the bytes per second of a drive in three rows: of other jobs, and what the job reads and writes."""

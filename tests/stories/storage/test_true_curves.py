@@ -247,6 +247,57 @@ def test_several_copies_get_a_row_each_above_the_graph(qtbot, furnished):
 
 
 @pytest.mark.thorough
+def test_graph_of_a_row_names_the_limit_of_that_vm(qtbot, furnished):
+    """VM00 and VM01 get their disks on SAN, and VM02 on FAST."""
+    record = two_sans()
+    app = furnished(replace(record, vms=(*record.vms, busy_guest(2, iops=0, volume=VOLUME2))))
+    app.window.services.run_command("vm.add-disk", refs=tuple(map(vm_ref, range(3))))
+    dialog = visible_widget(app, JobDialog)
+    dialog.page["disk kind"].value = DiskKind.FIXED
+    dialog.page["disk size"].value = FILE_BYTES
+    for vm, volume in enumerate((VOLUME1, VOLUME1, VOLUME2)):
+        dialog.form.steering.pin(vm, StoragePlace(volume))
+    qtbot.waitUntil(lambda: dialog.job.draft.choices.size_bytes == FILE_BYTES)
+    forecast(qtbot, dialog)
+
+    def limits():
+        texts = []
+        for vm in dialog.job.vms:
+            dialog.table.select(vm)
+            dialog.table.selected.emit(vm)
+            texts.append(dialog.stage.graph.view.limit_text.partition(" to ")[0])
+        return texts
+
+    assert limits() == ["SAN limits them", "SAN limits them", "FAST limits it"]
+    send(qtbot, dialog)
+    skip_to(qtbot, dialog, 5)
+    assert limits() == ["SAN limits them", "SAN limits them", "FAST limits it"]
+    skip_to(qtbot, dialog, 30)
+    assert limits() == ["SAN limits them", "SAN limits them", "FAST limited it"]
+
+
+@pytest.mark.thorough
+def test_copies_that_outlast_the_forecast_say_so_and_draw_what_it_has(qtbot, furnished, monkeypatch):
+    def is_late(trial):
+        return trial._fork.now_ns - trial.asked_ns >= nanoseconds(20)
+
+    monkeypatch.setattr("hvgui.lab.forecasts.preview._RecordedTrial._is_late", is_late)
+    dialog = copy_to(VOLUME2)(qtbot, furnished(two_sans()))
+    dialog.form.count.value = 3
+    dialog.form.plan_now()
+    forecast(qtbot, dialog)
+    rows = list(dialog.graphs.rows.table.rows())
+    assert [(row.takes, list(row.stretches)) for row in rows] == [("Not forecast", [])] * 3
+    assert rows[0].tip.startswith(f"The forecast period ends before {rows[0].name} is done.")
+    view = dialog.graphs.graph.view
+    (curve,) = view.curves()
+    times, written_bytes = curve.forecast
+    assert view.goal == FILE_BYTES
+    assert written_bytes[-1] == pytest.approx((times[-1] - times[0]) * SAN_ROOM / 3, rel=0.1)
+    assert 0 < written_bytes[-1] < FILE_BYTES
+
+
+@pytest.mark.thorough
 def test_dynamic_disk_shows_the_guest_carry_on_through_its_phases(qtbot, furnished):
     dialog = opened(qtbot, furnished(storage_record(busy_guest(0, iops=500))), "vm.add-disk")
     graph = forecast(qtbot, dialog)

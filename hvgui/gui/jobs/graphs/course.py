@@ -47,6 +47,8 @@ class VmCourse(NamedTuple):
     vm: VmId | None = None
     foreseen_vm: VmId | None = None
     """A new VM can have another ID in the forecast."""
+    is_beyond_forecast: bool = False
+    """Whether the forecast ends before the VM's work does, so that it has no stretches."""
 
     def bars_at(self, now_ns: int) -> list[Stretch]:
         """Return what has passed and what is forecast. Beside the bars of a VM, its marks would only be clutter."""
@@ -66,6 +68,8 @@ class VmCourse(NamedTuple):
         """Return how long the VM's own work takes, without its wait, or else how that has ended."""
         if self.phase in _ENDINGS:
             return tr(_ENDINGS[self.phase])
+        if self.is_beyond_forecast:
+            return tr("Not forecast")
         length_ns = sum(stretch.end_ns - stretch.start_ns for stretch in self.stretches)
         if length_ns:
             return marked(format_time_left(in_seconds(length_ns)), is_assumed)
@@ -93,6 +97,20 @@ def list_courses(job: Job[Any], words: JobWords) -> list[VmCourse]:
         vms = ((tasks or coming)[0].vm, coming[0].vm if coming else None)
         courses.append(VmCourse(name, phase, _with_marks(stretches, words, phase), *vms))
     return courses or _courses_without_tasks(job, words)
+
+
+def list_unfinished_courses(job: Job[Any]) -> list[VmCourse]:
+    """Return a course for each VM of a draft that has work left when the forecast ends, and no task that has ended."""
+    preview = job.forecast.preview
+    if preview is None or preview.duration_seconds is not None or job.phase is not JobPhase.DRAFTING:
+        return []
+    names = {vm.id: vm.name for vm in preview.vms}
+    ended = {task.vm for task in preview.tasks}
+    return [
+        VmCourse(names.get(vm) or vm_name(job.cluster, vm), job.phase, (), vm, vm, is_beyond_forecast=True)
+        for vm in preview.bytes_left_by_vm
+        if vm not in ended
+    ]
 
 
 def _foreseen_tasks(job: Job[Any]) -> dict[str | VmId, list[Task]]:

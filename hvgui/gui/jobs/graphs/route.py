@@ -13,6 +13,7 @@ from hvgui.cluster.rules.storage.storage_access import is_slow_to_answer
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_rate
+from hvgui.gui.jobs.graphs.course import VmCourse
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.vms import node_name
@@ -38,29 +39,67 @@ def find_route(job: Job[Any]) -> JobRoute | None:
 def describe_limit(job: Job[Any], *, is_several: bool) -> str:
     """Return `SAN1 limits it to 420 MB/s`. Empty: that would be a guess, as always on a real cluster."""
     route = find_route(job) if job.backend.is_simulated else None
-    if route is None:
-        return ""
-    cluster = job.cluster
-    if any(_is_paced(cluster, stop.device) for stop in route.stops):
-        return ""
-    if route.limit is not None and is_speed_known(cluster, route.limit.device):
-        device = name_device(cluster, route.limit.device)
-    elif route.limit is None and _waits_for_answers(cluster, route):
-        device = tr("The storage's latency")
-    else:
+    if route is None or not (device := _name_limit(job.cluster, route)):
         return ""
     if is_several and route.limit is not None and not route.limit.device.kind.is_storage:
         return tr("{device} is the limit", device=device)  # How much of their traffic takes this way isn't recorded.
     rate = sum(stop.written_bytes_per_second for stop in route.stops)
-    is_over = job.written_ns is not None
+    if not is_several:
+        rate = _present_rate(job) or rate
+    elif route.limit is not None:  # Some may go to another storage.
+        rate = max(route.limit.read_bytes_per_second, route.limit.written_bytes_per_second)
+    return _describe_rate(device, rate, is_several=is_several, is_over=job.written_ns is not None)
+
+
+def describe_vm_limit(job: Job[Any], course: VmCourse) -> str:
+    """Return what limits one of several VMs. The rate is that of all which share its limit."""
+    route, is_over = _find_vm_route(job, course)
+    if route is None or not job.backend.is_simulated:
+        return ""
+    if not all(device_exists(job.cluster, stop.device) for stop in route.stops):
+        return ""
+    device = _name_limit(job.cluster, route)
+    stop = route.limit or route.destination
+    if not device or stop is None:
+        return ""
+    # How much of the traffic takes a path, or waits for the same answers, isn't recorded.
+    if not stop.device.kind.is_storage or (route.limit is None and len(route.vms_by_devices) > 1):
+        return tr("{device} is the limit", device=device)
+    rate = max(stop.read_bytes_per_second, stop.written_bytes_per_second)
+    return _describe_rate(device, rate, is_several=route.count_vms_at(stop.device) > 1, is_over=is_over)
+
+
+def _find_vm_route(job: Job[Any], course: VmCourse) -> tuple[JobRoute | None, bool]:
+    """Return a VM's part of what `find_route` returns, and whether its writing is over."""
+    readings = job.readings
+    if job.phase is JobPhase.DRAFTING:
+        preview = job.forecast.preview
+        if preview is None or course.foreseen_vm is None:
+            return None, False
+        return preview.routes.typical_of(course.foreseen_vm), False
+    if course.vm is None:
+        return None, False
+    latest = readings.latest_route
+    if job.written_ns is None and latest is not None and (present := latest.part_of(course.vm)):
+        return present, False
+    return readings.routes.typical_of(course.vm), True
+
+
+def _name_limit(cluster: Cluster, route: JobRoute) -> str:
+    """Return what limits a route. Empty: that would be a guess."""
+    if any(_is_paced(cluster, stop.device) for stop in route.stops):
+        return ""
+    if route.limit is None:
+        return tr("The storage's latency") if _waits_for_answers(cluster, route) else ""
+    return name_device(cluster, route.limit.device) if is_speed_known(cluster, route.limit.device) else ""
+
+
+def _describe_rate(device: str, bytes_per_second: float, *, is_several: bool, is_over: bool) -> str:
     if is_several:
-        if route.limit is not None:  # Some may go to another storage.
-            rate = max(route.limit.read_bytes_per_second, route.limit.written_bytes_per_second)
         template = "{device} limited them to {rate} together" if is_over else "{device} limits them to {rate} together"
     else:
-        rate = _present_rate(job) or rate
         template = "{device} limited it to {rate}" if is_over else "{device} limits it to {rate}"
-    return tr(template, device=device, rate=format_rate(rate))
+    return tr(template, device=device, rate=format_rate(bytes_per_second))
 
 
 def _present_rate(job: Job[Any]) -> float:

@@ -60,9 +60,10 @@ def written_by_vm(job: Job[Any], course: VmCourse, size_bytes: float, span: Span
     curve = Curve(tr("Written"), ColorRole.MAIN, forecast_name=tr("Forecast"), filled=True)
     writing = next((stretch for stretch in course.stretches if stretch.stage.writes and not stretch.is_mark), None)
     now_seconds = job.times.now_seconds
-    if writing is None:  # The job was sent before it had a forecast, and the VM has yet to begin.
+    if writing is None:  # The VM has yet to begin, and no forecast has its end.
         nothing_yet = _line_of([(min(span[0], now_seconds), 0.0), (now_seconds, 0.0)])
-        return replace(curve, measured=nothing_yet), 0.0
+        curve = replace(curve, measured=nothing_yet)
+        return _until_forecast_ends(job, course, curve, size_bytes) if course.is_beyond_forecast else (curve, 0.0)
     start_seconds = in_seconds(writing.start_ns)
     end_seconds = in_seconds(writing.end_ns)
     foreseen_times, left_bytes = _foreseen_left(job, course)
@@ -87,6 +88,16 @@ def written_by_vm(job: Job[Any], course: VmCourse, size_bytes: float, span: Span
             ahead.append((seconds, written_bytes))
     ahead.append((end_seconds, whole_bytes))
     return replace(curve, forecast=held_until(_line_of(ahead), span[1])), whole_bytes
+
+
+def _until_forecast_ends(job: Job[Any], course: VmCourse, curve: Curve, size_bytes: float) -> tuple[Curve, float]:
+    """Return a curve with as much as the forecast has written, and how much the VM writes in all."""
+    times, left_bytes = _foreseen_left(job, course)
+    most_bytes = float(left_bytes.max())
+    written_bytes = most_bytes - left_bytes
+    written_bytes[: left_bytes.argmax()] = 0.0  # A task in a queue has nothing left yet.
+    whole_bytes = max(size_bytes, most_bytes)
+    return replace(curve, forecast=(times, written_bytes), figure=describe_share(0.0, whole_bytes)), whole_bytes
 
 
 def _foreseen_left(job: Job[Any], course: VmCourse) -> Line:

@@ -10,9 +10,10 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
-from hvgui.gui.jobs.graphs.course import JobWords, VmCourse, list_courses
+from hvgui.gui.jobs.graphs.course import JobWords, VmCourse, list_courses, list_unfinished_courses
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.graphs.progress_view import PROGRESS_VIEW, phase_bands
+from hvgui.gui.jobs.graphs.route import describe_vm_limit
 from hvgui.gui.jobs.graphs.views import GraphView
 from hvgui.gui.jobs.graphs.written_curve import written_by_vm
 from hvgui.gui.jobs.job import Job
@@ -75,7 +76,8 @@ class TableStage[K: Hashable](QWidget):
         `is_measured`: the views have the one line that the polls of a real series give, which stays whole.
         """
         job = self._job
-        courses = {course.name if job.creates_vms else course.vm: course for course in list_courses(job, words)}
+        listed = (*list_unfinished_courses(job), *list_courses(job, words))
+        courses = {course.name if job.creates_vms else course.vm: course for course in listed}
         parts = {part.vm_name if job.creates_vms else part.vm: part for part in job.parts}
         is_assumed = job.drawn_range is not None or any(view.is_assumed for view in views[:1])
 
@@ -117,6 +119,7 @@ class TableStage[K: Hashable](QWidget):
             curves=lambda: curves,
             goal=whole_bytes,
             bands=() if course is None else phase_bands(course.stretches),
+            limit_text="" if course is None else describe_vm_limit(self._job, course),
             below=None,
         )
         if view.below is None:
@@ -142,4 +145,7 @@ def _with_course(
     if row.rating.is_trouble and course.phase is JobPhase.DRAFTING:
         rating = row.rating
     takes = course.describe_duration(is_assumed=is_assumed)
+    if course.is_beyond_forecast:
+        why = tr("The forecast period ends before {vm} is done.", vm=row.name)
+        row = row._replace(tip=f"{why} {row.tip}".strip())
     return row._replace(stretches=course.bars_at(now_ns), takes=takes, rating=rating)
