@@ -52,6 +52,7 @@ PLAIN_WRITES = {
     "cli/terminal.py": 1,
     "exchange/inventory/collector.py": 1,
     "exchange/tables/opening.py": 4,
+    "real_cluster/following/one_reading.py": 1,
     "real_cluster/steps/self_test/own_vms.py": 1,
     "real_cluster/steps/step_process.py": 3,
     # hvgui's own logs, and a report without names that is always a new file
