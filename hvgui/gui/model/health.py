@@ -218,7 +218,8 @@ class HealthMonitor(QObject):
         return self._bridge.session.check_health()
 
     def _show_check(self, report: HealthReport) -> None:
-        self.report, self.error = self._marked(report), ""
+        self.report = self._marked(report)
+        self.error = ""
         self._check_ms = 1000 * (time.monotonic() - self._checked_at)
         self.changed.emit()
 

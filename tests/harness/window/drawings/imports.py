@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from hvgui.cluster.records.vms import VirtualMachine, sid_of
+from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, sid_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
@@ -37,7 +37,10 @@ def _of_list(dialog: JobDialog, vms: dict[str, VirtualMachine]) -> Iterator[Pair
         if not job.cluster.is_standalone:
             yield Pair("the node of a new VM", row.target.split(", ")[0], job.cluster.nodes[vm.owner].name)
         if not vm.snapshots and not vm.is_running:  # A guest's disks grow.
-            size = format_bytes(sum(disk.file_bytes for disk in vm.disks))
+            # The row has the room that the job takes, also if the VM was stopped again since.
+            will_start = job.draft.plan.choices.then_start
+            memory_bytes = first_memory_file_bytes(job.cluster.profile, vm, will_start=will_start)
+            size = format_bytes(sum(disk.file_bytes for disk in vm.disks) + memory_bytes)
             yield Pair("the size of a new VM", row.cells[0].text, size)
 
 
