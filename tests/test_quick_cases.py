@@ -132,9 +132,8 @@ def test_new_test_is_in_the_command_unless_it_is_slow_and_never_waits_for_a_rele
 
 
 def test_scenes_that_are_left_to_ci_exist_and_are_no_whole_package() -> None:
-    paths = [start.partition("::")[0] for start in LEFT_TO_CI]
-    assert [path for path in paths if not (TOP / path).exists()] == [], "moved or deleted"
-    packages = [path for path in paths if (TOP / "hvgui" / path.removeprefix("tests/")).is_dir()]
+    assert [path for path in LEFT_TO_CI if not (TOP / path).exists()] == [], "moved or deleted"
+    packages = [path for path in LEFT_TO_CI if (TOP / "hvgui" / path.removeprefix("tests/")).is_dir()]
     assert packages == [], "The tests of its rules would be left out too. Name its scenes, or mark them."
 
 

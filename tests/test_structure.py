@@ -47,6 +47,7 @@ def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) ->
     assert len(list(order.static_order())) == len(imports)
 
 
+@pytest.mark.extended
 def test_imports_by_name_keep_to_the_layers_of_the_window() -> None:
     """The import contracts can't see them. What another feature does is reached through a command or the window."""
     root = Path(__file__).resolve().parents[1]

@@ -57,6 +57,7 @@ def names_program(source: bytes) -> bool:
     return re.search(rb'"(powershell|pwsh)\.exe"|[(\[]"(powershell|pwsh)"', source) is not None
 
 
+@pytest.mark.extended
 def test_only_one_function_finds_windows_powershell() -> None:
     sources = PACKAGING.with_name("hvgui").rglob("*.py")
     assert {path.name for path in sources if names_program(path.read_bytes())} == {"collector.py"}

@@ -431,6 +431,7 @@ def test_each_package_has_exactly_one_pin() -> None:
     assert sorted(names) == sorted(set(names))
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(find_spec("importlinter") is None, reason="the linters aren't installed, as under Wine")
 def test_everything_that_gets_installed_is_pinned() -> None:
     pinned = {canonicalize_name(pin.name) for pin in _pins()}

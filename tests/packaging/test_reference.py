@@ -52,6 +52,7 @@ def test_every_key_that_describes_a_cluster_has_a_row():
     assert set(" ".join(marks).split()) == {path.partition(".")[0] for path in read_keys()}
 
 
+@pytest.mark.extended
 def test_every_request_key_documents_its_format():
     for kind in REQUEST_TYPES.values():
         assert all(expected for expected, _ in keys_of(kind).values())

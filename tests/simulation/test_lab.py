@@ -192,6 +192,7 @@ def test_questions_leave_the_lab_as_it_is(lab: Lab) -> None:
     assert lab.world.cluster.record() == before
 
 
+@pytest.mark.extended
 def test_answers_print_as_short_tables_with_names() -> None:
     lab = Lab.sample("small-business", seed=7)
     assert repr(lab.forecast("live-migrate", vm="DC01", to="HV02")).startswith("Will take about ")
@@ -214,6 +215,7 @@ def test_names_in_answers_are_escaped_in_a_notebook() -> None:
     assert "<td>R&amp;D</td>" in lab.balance_plan()._repr_html_()
 
 
+@pytest.mark.extended
 def test_balance_carries_out_its_plan() -> None:
     lab = Lab.sample("small-business", seed=7)
     plan = lab.balance_plan()

@@ -102,6 +102,7 @@ def test_rounding_hides_no_refusal(lab: Lab) -> None:
     assert [problem.code for problem in request.refusals(lab.world.cluster)] == ["name-taken"]
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("live-migrate")
 @pytest.mark.parametrize(
     "words",

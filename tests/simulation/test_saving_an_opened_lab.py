@@ -90,6 +90,7 @@ def test_copy_of_a_real_cluster_is_private(tmp_path: Path) -> None:
     assert stat.S_IMODE(path.with_name("copy.hvlab").stat().st_mode) == 0o600
 
 
+@pytest.mark.extended
 def test_saving_twice_adds_each_request_once(path: Path) -> None:
     count, lab = len(titles_of(path)), continued(path)
     lab.save(path, "Renamed")
@@ -98,6 +99,7 @@ def test_saving_twice_adds_each_request_once(path: Path) -> None:
     assert (len(titles_of(path)), read_lab(path).name) == (count + 2, "Again")
 
 
+@pytest.mark.extended
 def test_file_that_has_changed_is_not_replaced(path: Path) -> None:
     history, lab = history_of(path), continued(path)
     assert cli.main(["ask", str(path), "change-tags", "vm=WEB0001", "add=x"]) == 0
@@ -109,6 +111,7 @@ def test_file_that_has_changed_is_not_replaced(path: Path) -> None:
     assert history < history_of(path.with_name("mine.hvlab"))
 
 
+@pytest.mark.extended
 def test_force_replaces_a_file_that_has_changed(path: Path) -> None:
     lab = continued(path)
     path.write_bytes(b"no lab")
@@ -116,6 +119,7 @@ def test_force_replaces_a_file_that_has_changed(path: Path) -> None:
     assert snapshot(Lab.open(path).world) == snapshot(lab.world)
 
 
+@pytest.mark.extended
 def test_looking_at_the_file_in_the_window_is_no_change(path: Path) -> None:
     lab = continued(path)
     with driven(path):
@@ -123,6 +127,7 @@ def test_looking_at_the_file_in_the_window_is_no_change(path: Path) -> None:
     lab.save(path)
 
 
+@pytest.mark.extended
 def test_fork_does_not_replace_what_its_original_has_saved(path: Path) -> None:
     lab = continued(path)
     fork = lab.fork()
@@ -131,6 +136,7 @@ def test_fork_does_not_replace_what_its_original_has_saved(path: Path) -> None:
         fork.save(path)
 
 
+@pytest.mark.extended
 def test_fork_with_another_seed_does_not_replace_the_file(path: Path) -> None:
     fork = continued(path).fork(seed=99)
     for lab in (fork, fork.fork()):
@@ -140,6 +146,7 @@ def test_fork_with_another_seed_does_not_replace_the_file(path: Path) -> None:
     assert titles_of(path.with_name("other.hvlab")) == []
 
 
+@pytest.mark.extended
 def test_history_stays_if_the_file_is_gone_and_the_lab_was_pickled(path: Path) -> None:
     history, lab = history_of(path), continued(path)
     path.unlink()
@@ -160,6 +167,7 @@ def test_undone_command_can_be_redone_until_the_program_goes_on(path: Path) -> N
     assert verify(path).agrees
 
 
+@pytest.mark.extended
 def test_runbook_has_only_the_requests_of_the_program(path: Path) -> None:
     script, _ = continued(path).save_runbook(path.with_suffix(".ps1"))
     text = script.read_text(encoding="utf-8-sig")

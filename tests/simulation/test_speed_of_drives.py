@@ -32,6 +32,7 @@ def range_of(lab: Lab, job: str) -> TimeRange:
     return lab.forecast(request, **keys).time_range
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("zeros")
 @pytest.mark.parametrize("job", JOBS)
 def test_timed_job_narrows_the_next_one_on_its_route(lab: Lab, job: str) -> None:

@@ -1,5 +1,7 @@
 """The time that a task's band shows agrees with the forecast, which is how the migration ends."""
 
+import pytest
+
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import migration_progress
 from tests.harness.inventories.realistic_inventory import vm_entry
@@ -16,6 +18,7 @@ def _busy_vm_on_slow_links(content):
             adapter["Speed"] = 10**9
 
 
+@pytest.mark.extended
 def test_time_left_covers_a_guest_whose_passes_hardly_shrink(tmp_path):
     lab = Grove(tmp_path, _busy_vm_on_slow_links).lab
     lab.ask("live-migrate", vm="SQL", to="ASH")

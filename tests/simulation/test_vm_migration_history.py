@@ -137,6 +137,7 @@ def test_network_of_which_no_link_was_read_promises_no_losses(tmp_path: Path) ->
     assert "Clients may lose their connections." in result.message
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("query", ["services", "Get-VMSwitch", "recent errors"])
 def test_half_read_node_is_no_best_target_unless_all_are(query: str, tmp_path: Path) -> None:
     def rated(*half_read: str) -> list[tuple[int, float]]:

@@ -126,6 +126,7 @@ def test_json_has_each_reading_and_the_end_of_a_task(followed: Followed) -> None
     assert 0 < tasks[-1]["blackout_seconds"] < 20 < tasks[-1]["seconds"]
 
 
+@pytest.mark.extended
 def test_nothing_stale_is_printed_when_the_connection_is_lost(followed: Followed) -> None:
     def story(source: SteppedSource) -> None:
         source.simulated.apply(LiveMigrate(SQL01, HV02))

@@ -85,6 +85,7 @@ def test_plan_that_cannot_work_has_no_duration_and_no_runbook(lab: str, tmp_path
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.extended
 def test_transcript_supplies_only_the_times_that_it_knows(lab: str, tmp_path: Path, capsys: Said) -> None:
     (tmp_path / "night.txt").write_text(TRANSCRIPT, encoding="utf-16")
     arguments = (lab, *QUICK, "--nodes", "NODE3", "--transcript", str(tmp_path / "night.txt"))

@@ -1,5 +1,6 @@
 """An answer's sentence comes from a reason of its own color, and nothing that was said is lost."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -35,6 +36,7 @@ def test_sentence_is_the_worst_reason_however_the_answer_was_put_together(own, f
     assert sorted(brief.text.splitlines()) == sorted(remark.text for remark in said)
 
 
+@pytest.mark.extended
 @given(RATINGS, st.lists(RATINGS, max_size=4))
 def test_friendly_sentence_never_takes_the_color_of_a_worse_verdict(rating, others):
     verdict, remarks = Remark(rating, "The verdict.", "", NO_SUBJECT), remarks_with(others, "Remark")

@@ -190,6 +190,7 @@ def test_node_is_powered_on_before_the_load_reaches_a_limit(period_hours: float)
     assert len(event_messages(lab, "power-on")) <= 2 * 2 * 2
 
 
+@pytest.mark.extended
 def test_crash_powers_the_spare_node_back_on() -> None:
     lab = saving(quiet())
     lab.until(900.0)
@@ -205,6 +206,7 @@ def test_crash_powers_the_spare_node_back_on() -> None:
     assert lab.world.cluster.nodes[other].state is NodeState.DOWN, "who has failed is never switched on"
 
 
+@pytest.mark.extended
 def test_unplaced_vms_power_the_node_back_on_within_its_boot_time() -> None:
     vms = [small(number, number, 12) for number in range(5)]
     lab = saving(lab_record(*vms, nodes=5))

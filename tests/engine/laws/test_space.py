@@ -7,6 +7,8 @@ Dynamic disks may be overcommitted: only what their files take counts. Cases tha
 from collections.abc import Iterator
 from itertools import pairwise
 
+import pytest
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
@@ -49,6 +51,7 @@ def _folder_places(vm: VirtualMachine) -> list[object]:
     return [place_of(folder.as_file) for folder in folders_of(vm)]
 
 
+@pytest.mark.extended
 def test_images_take_their_space_once(seed: int) -> None:
     for world, after in crowded_run(seed, on_images=True).moments:
         file_bytes = bytes_of_files(world.cluster)

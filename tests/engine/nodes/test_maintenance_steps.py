@@ -301,6 +301,7 @@ def test_a_node_is_not_restarted_under_a_vm_that_was_started_on_it() -> None:
     assert lab.vm.state is RUNNING
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(32))
 def test_after_cancel_or_a_failure_in_any_step_the_plan_ends_and_everything_comes_back(seed: int) -> None:

@@ -74,6 +74,7 @@ def test_samples_of_a_quiet_lab_are_skipped(name: str) -> None:
     assert _compare(Lab.sample(name).world.cluster.record(), [], every_seconds=30) >= 0.5
 
 
+@pytest.mark.extended
 def test_busy_processors_and_a_slow_san() -> None:
     record = Lab.sample("small-business").world.cluster.record()
     vms = tuple(replace(vm, vcpus=16 * vm.vcpus) for vm in record.vms)

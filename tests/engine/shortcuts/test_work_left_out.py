@@ -86,6 +86,7 @@ def test_restart_of_a_node_only_reads_the_disks_that_have_changed() -> None:
     assert 0 < calls["_shares_by_lun"] <= VMS
 
 
+@pytest.mark.extended
 def test_restart_of_a_node_does_not_rebuild_the_layout_of_sound_storage() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["_ways"] <= 2 * NODES
@@ -127,6 +128,7 @@ def _put_whole_vm(cluster: Cluster, vm: VmId, assigned_bytes: int) -> VirtualMac
     return cluster.vms[vm]
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -58,6 +58,7 @@ def test_growing_disk_fills_its_place_and_goes_on_once_there_is_room(place: str,
     assert lab.world.cluster.vms[APP].is_running
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("share")
 @pytest.mark.parametrize("place", FOLDERS)
 def test_unread_place_never_fills_up(place: str, tmp_path: Path) -> None:
@@ -71,6 +72,7 @@ def test_unread_place_never_fills_up(place: str, tmp_path: Path) -> None:
     assert inconsistencies(lab.world.cluster.record()) == ()
 
 
+@pytest.mark.extended
 def test_drive_fills_up_without_a_size(tmp_path: Path) -> None:
     content = inventory_with("system drive", None)
     del content["hosts"][0]["Drives"]
@@ -86,6 +88,7 @@ def test_drive_fills_up_without_a_size(tmp_path: Path) -> None:
     assert not _titles(lab, "system-drive-full")
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("drive-True")
 @pytest.mark.parametrize("has_size", [True, False])
 @pytest.mark.parametrize("place", ["drive", "share"])
@@ -104,6 +107,7 @@ def test_shortcuts_fill_a_place_like_the_rules(place: str, has_size: bool, tmp_p
     assert outcomes[0][1]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("place", ["drive", "share"])
 def test_refs_creates_a_fixed_disk_in_seconds(place: str, tmp_path: Path) -> None:
     seconds = {}

@@ -350,6 +350,7 @@ def test_repair_is_never_faster_than_links_and_drives_allow(seed: int) -> None:
     assert lab.now_seconds >= size / min(2 * link, drives * SPEEDS[media].bytes_per_second)
 
 
+@pytest.mark.extended
 def test_a_repair_does_not_depend_on_saving_or_on_how_time_is_sliced() -> None:
     lab = rebuilding()
     lab.ask("crash-node", node="NODE3")
@@ -363,6 +364,7 @@ def test_a_repair_does_not_depend_on_saving_or_on_how_time_is_sliced() -> None:
     assert snapshot(sliced) == snapshot(whole)
 
 
+@pytest.mark.extended
 def test_a_new_simulation_continues_a_repair() -> None:
     lab = Lab(rebuilding().world.cluster.record())
     assert len(lab.world.cluster.operations.running) == 2

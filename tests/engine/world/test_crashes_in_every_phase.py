@@ -61,6 +61,7 @@ def machine_states(lab: Lab) -> set[VmState]:
     return {vm.state for vm in lab.world.cluster.vms.values()}
 
 
+@pytest.mark.extended
 @pytest.mark.checklist
 def test_every_kind_of_procedure_is_covered() -> None:
     seen: set[type] = set()

@@ -52,6 +52,7 @@ def missing_objects(cluster: Cluster, event: Event) -> list[str]:
     ]
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_event_has_every_object_that_its_message_names(seed: int) -> None:

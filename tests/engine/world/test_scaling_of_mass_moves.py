@@ -156,6 +156,7 @@ def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
     assert calls[lost_access._lost_disk_reason.__name__] <= 0.15 * 30 * nodes
 
 
+@pytest.mark.extended
 def test_a_waiting_vm_is_not_reported_again_for_the_same_reasons() -> None:
     told = [event for event in site_failure(24, is_counted=False).sink.events if event.code == "failover-pending"]
     most = Counter(event.vm for event in told if "no node can host it" in event.message).most_common(1)[0][1]

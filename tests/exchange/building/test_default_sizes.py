@@ -49,6 +49,7 @@ def test_command_needs_only_the_numbers_of_nodes_and_vms(tmp_path, capsys):
     assert "Warning" not in capsys.readouterr().out
 
 
+@pytest.mark.extended
 def test_disks_that_can_outgrow_a_given_volume_are_only_warned_of(tmp_path, capsys):
     assert main(["new", str(tmp_path / "x.hvlab"), "--vm", "web server=4", "--volume-size", "300GiB"]) == 0
     assert "Warning: The disks on Volume1 can grow by" in capsys.readouterr().out

@@ -131,6 +131,7 @@ def names_of(record: ClusterRecord) -> Iterator[str]:
         yield from (one.name for one in records)
 
 
+@pytest.mark.extended
 def test_existing_name_is_never_used_as_a_replacement(tmp_path: Path) -> None:
     value: Any = inventory_of(sample("small-business"))
     value["vms"][2]["Name"] = "VM002"

@@ -140,6 +140,7 @@ def test_a_reading_of_one_vm_changes_only_that_vm():
     assert cluster_of(known).gaps.last_known == ()
 
 
+@pytest.mark.extended
 def test_readings_node_by_node_add_up_to_a_whole_one():
     first = realistic_inventory()
     second, gone = later(first), vm_entry(first, "ERP")["Id"]

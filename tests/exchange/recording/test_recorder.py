@@ -203,6 +203,7 @@ def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path, mon
         assert all(row.key >= rows.first(row.table).key for row in originals)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("pause_days", [8, 400])
 def test_only_recorded_time_makes_readings_old(path, monkeypatch, pause_days):
     monkeypatch.setattr(condensing, "DETAIL_MS", 10 * HOUR_MS)

@@ -233,6 +233,7 @@ def test_history_of_a_vm_follows_it_to_its_new_node(path):
     assert history.node[job.vm] == (job.node, job.target)
 
 
+@pytest.mark.extended
 def test_hour_is_the_average_of_its_readings_even_if_recording_was_interrupted(path):
     cluster, readings = MadeUpReadings(), []
     for minutes in (12, 41, 30):

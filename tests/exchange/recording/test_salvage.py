@@ -126,6 +126,7 @@ def damage(path, table, choose):
         connection.execute(f"UPDATE {table.name} SET value = ? WHERE key = ?", (damaged, key))  # noqa: S608
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("ORIGIN-0")
 @pytest.mark.parametrize("seed", range(short_or_long(2, 40)))
 @pytest.mark.parametrize(

@@ -418,6 +418,7 @@ def test_sheet_added_to_an_rvtools_export_is_read_too(tmp_path: Path) -> None:
     assert len(opened.read({}, {"sheet New VMs": "unused"}).vms) == 3
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("content", "cpu", "memory", "iops"),
     [(LIVE_OPTICS, (0.3, 0.9), (0.25, 0.75), (120, 900)), (AZURE_MIGRATE, (0.35, 0.35), (0.6, 0.6), (300, 300))],

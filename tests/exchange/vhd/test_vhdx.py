@@ -130,6 +130,7 @@ def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) ->
     assert path.stat().st_size <= 20 * MIB
 
 
+@pytest.mark.extended
 def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     """Zeros in a child hide the parent's data, both in part of a block and in a whole block."""
     layers = [writes(3), [*writes(4), (2 * MIB, bytes(2 * MIB))], [*writes(5), (64 * KIB, bytes(8 * KIB))]]

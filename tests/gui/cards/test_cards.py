@@ -395,6 +395,7 @@ def test_free_memory_in_the_head_of_a_card_is_never_cut(
         assert written.keys() >= {"18.3 GB will be free", "14 % (assumed)"}
 
 
+@pytest.mark.extended
 @settings(max_examples=40, deadline=None)
 @given(st.lists(st.sampled_from((None, *VmRole)), max_size=9), st.sampled_from((1, 4, 30)), st.integers(0, 400))
 def test_card_of_a_job_shows_each_vm_once_and_cuts_no_name(kinds: list[VmRole | None], times: int, height: int) -> None:

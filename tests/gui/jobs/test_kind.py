@@ -93,6 +93,7 @@ def test_operation_is_shown_on_the_pages_that_its_entry_names(lab, request_name,
     assert {ref for ref in refs if _is_page_of_operation(lab.bridge, ref, operation)} == pages
 
 
+@pytest.mark.extended
 def test_window_hands_the_kinds_to_the_lab_that_it_shows(window):
     bridge = window.context.bridge
     open_jobs_of(bridge).kinds = JobKinds()

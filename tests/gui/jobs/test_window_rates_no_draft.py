@@ -30,6 +30,7 @@ def _imports_rating_function(path: Path) -> bool:
     return any(alias.name in _RATING_FUNCTIONS for node in imports for alias in node.names)
 
 
+@pytest.mark.extended
 @pytest.mark.checklist
 def test_only_other_questions_are_rated_in_the_window():
     rating = {path.relative_to(GUI).as_posix() for path in GUI.rglob("*.py") if _imports_rating_function(path)}

@@ -231,6 +231,7 @@ def test_obvious_reasons_are_only_tooltips(window: MainWindow) -> None:
     assert "Select a virtual machine first." in window.registry.actions["vm.settings"].toolTip()
 
 
+@pytest.mark.extended
 def test_other_reasons_are_written_in_the_menu(window: MainWindow) -> None:
     assert any("Can't evict" in reason for reason in _written_reasons(_menu(window, node_ref(0))))
 
@@ -299,6 +300,7 @@ def test_palette_finds_every_command_by_its_title(window: MainWindow) -> None:
         assert is_found is not command.needs_host, command.id
 
 
+@pytest.mark.extended
 def test_shortcuts_work_before_any_menu_was_opened(window: MainWindow) -> None:
     assert {one.id for one in COMMANDS if one.shortcut} <= {action.objectName() for action in window.actions()}
 
@@ -355,6 +357,7 @@ def test_palette_opens_a_dialog_at_the_page_that_was_found(qtbot: QtBot, window:
     settings.window().close()
 
 
+@pytest.mark.extended
 def test_long_submenu_ends_with_an_entry_that_lists_all(window: MainWindow) -> None:
     nothing: Callable[[object], None] = lambda _: None  # noqa: E731
     many = Command("many", "Many", "&Node", choices=lambda _: tuple(MenuEntry(f"N{one}", nothing) for one in range(64)))

@@ -177,6 +177,7 @@ def test_report_of_an_earlier_crash_is_offered_once(app: Application, log: Log, 
     dialog.close()
 
 
+@pytest.mark.extended
 def test_help_shows_a_report_before_anything_went_wrong(app: Application) -> None:
     app.window.registry.actions["help.report"].trigger()
     dialog = app.window.findChild(ProblemReportDialog)

@@ -103,6 +103,7 @@ def test_unfinished_maintenance_reports_what_it_waits_for(end: str, said: str, t
     assert (outcome.result, outcome.message) == ("unfinished", said)
 
 
+@pytest.mark.extended
 def test_growing_disk_pauses_its_vm_before_the_volume_is_full() -> None:
     rehearsal = played("volume-that-fills")
     codes = [event.code for event in rehearsal.incidents]

@@ -147,6 +147,7 @@ def test_sawtooth_ends_with_its_first_peak_at_the_limit() -> None:
     assert trend.days_until_used(590) == pytest.approx(300, rel=0.15)
 
 
+@pytest.mark.extended
 def test_range_of_compound_growth_holds_the_date_in_the_chart_too(tmp_path: Path) -> None:
     volume = _resource(capacity_report(_cluster(tmp_path, lambda day: 6000 * 1.4 ** (day / 365))))
     assert 0.85 * 521 < volume.runway.earliest_days < 521 < volume.runway.latest_days

@@ -226,6 +226,7 @@ def test_other_wording_and_task_numbers_are_no_difference() -> None:
     assert world_at(kept, path)[1].endswith("may differ from the original.")
 
 
+@pytest.mark.extended
 def test_command_of_another_branch_is_refused(tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "1-r2-article.hvlab", tmp_path / "old.hvlab"))
     with driven(path) as lab:

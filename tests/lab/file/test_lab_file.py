@@ -256,6 +256,7 @@ def test_failed_save_keeps_the_old_file_in_use(bench: Callable[..., Bench], tmp_
     assert read_lab(tmp_path / "lab.hvlab").reached_ns == one.loop.world.now_ns
 
 
+@pytest.mark.extended
 def test_events_are_restored_with_the_lab(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     answer: Future[Receipt] = Future()

@@ -59,6 +59,7 @@ def test_saved_guest_still_hangs_when_it_resumes(tmp_path: Path) -> None:
     assert "guest-silent" in said_of_heartbeat(lab)
 
 
+@pytest.mark.extended
 def test_critical_application_ends_with_the_boot_of_its_guest(tmp_path: Path) -> None:
     lab = lab_with("OkApplicationsCritical", tmp_path)
     assert "guest-application" in said_of_heartbeat(lab)

@@ -83,6 +83,7 @@ def test_only_a_poll_that_has_an_answer_clears_it(tmp_path: Path) -> None:
     assert not move_warns(polled(record, VmState.OFF))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("state", [VmState.STARTING, VmState.STOPPING, VmState.SAVING])
 def test_poll_finds_it_too(state: VmState, tmp_path: Path) -> None:
     lab = lab_with_web_in("Running", tmp_path)

@@ -224,6 +224,7 @@ def test_only_node_that_is_connected_to_a_volume_cannot_fail(folder: Path) -> No
     assert critical == ["volume-not-connected:hv1", "volume-not-connected:hv3"]
 
 
+@pytest.mark.extended
 def test_faults_survive_writing_and_anonymizing(folder: Path) -> None:
     changes = {kind: change for kind, _, change in (*WARNINGS, *NOTES)}
     cluster = cluster_of(changed(both(*changes.values())), folder)

@@ -85,6 +85,7 @@ def test_cards_are_unknown_if_a_node_was_not_read(read: Read) -> None:
     assert [card.rating for card in cards] == [Rating.UNKNOWN, Rating.UNKNOWN, Rating.WARNING, Rating.UNKNOWN]
 
 
+@pytest.mark.extended
 def test_pass_through_disk_is_only_doubted_without_a_cluster_disk(read: Read) -> None:
     def with_cluster_disk(content: Json) -> None:
         _pass_through(content)
@@ -118,6 +119,7 @@ def test_stopped_vms_are_counted_once_and_memory_is_not_blamed_for_a_switch() ->
     assert "PROXY" not in sentence
 
 
+@pytest.mark.extended
 def test_a_witness_that_the_inventory_does_not_mention_is_called_assumed(read: Read, tmp_path: Path) -> None:
     def forget_quorum(content: Json) -> None:
         witness = content.pop("quorum")["QuorumResource"]

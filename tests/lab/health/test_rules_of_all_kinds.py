@@ -120,6 +120,7 @@ def milder(before: dict[str, HealthSeverity], after: dict[str, HealthSeverity]) 
     return [key for key in before if key in after and before[key].is_worse_than(after[key])]
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("a virtual SAN on one node")
 @pytest.mark.parametrize("name", BAD_VALUES)
 def test_further_bad_state_makes_no_finding_milder(name: str) -> None:

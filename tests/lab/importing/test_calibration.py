@@ -153,12 +153,14 @@ def test_migrations_that_shared_their_link_do_not_make_a_single_one_slow(tmp_pat
     assert simulated_seconds(record, 5) == pytest.approx(alone, rel=0.1)
 
 
+@pytest.mark.extended
 def test_cluster_that_is_faster_than_its_network_allows_gets_a_warning(tmp_path) -> None:
     result = imported(inventory(*VMS, migrationEvents=events(lambda number: 1 + SIZES[number] / 50)), tmp_path)
     assert result.record.past_migrations.within_share > 1
     assert result.findings[0].where == "migrations"
 
 
+@pytest.mark.extended
 def test_blackouts_are_as_long_as_the_real_ones(tmp_path) -> None:
     def blackout_seconds(**sections) -> float:
         lab = Lab(imported(inventory(*VMS, **sections), tmp_path).record)

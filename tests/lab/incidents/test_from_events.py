@@ -192,6 +192,7 @@ def test_account_cut_at_a_moment_is_the_account_of_that_moment(lab: Lab) -> None
     assert as_of(lab.what_happened(), 290 * NANOSECONDS).incidents == (then,)
 
 
+@pytest.mark.extended
 def test_rolling_maintenance_is_one_incident_and_no_outage(lab: Lab) -> None:
     lab.ask("patch-nodes")
     lab.run_until_idle()

@@ -132,6 +132,7 @@ def test_anonymized_recording_has_the_same_times(crash, tmp_path):
     assert not any(name in repr(outage) for name in (crash.victim, *crash.victim_vms))
 
 
+@pytest.mark.extended
 def test_recording_of_0_5_has_its_gap_drain_and_outage():
     happened = recorded_incidents(OF_VERSION_1 / "1-two-visits.hvrec").happened
     assert {told.kind for told in happened.incidents} >= {IncidentKind.GAP, IncidentKind.DRAIN}
@@ -149,6 +150,7 @@ def test_restart_of_a_drained_node_is_no_outage(night):
     assert (restart.kind, restart.vms) == (IncidentKind.MAINTENANCE, ())
 
 
+@pytest.mark.extended
 def test_vm_that_was_turned_off_just_before_a_crash_isnt_part_of_it(night):
     off, *others = night.victim_vms
     night.simulated.apply(TurnOffVm(next(vm.id for vm in night.simulated.world.cluster.vms.values() if vm.name == off)))
@@ -273,6 +275,7 @@ def test_outage_keeps_its_key_when_the_logs_tell_it_first(logged_night):
     assert (first.vms, night.outage.key, night.outage.nodes) == ((), first.key, (night.victim,))
 
 
+@pytest.mark.extended
 def test_logs_tell_what_happened_before_following_and_readings_that_it_is_over(night):
     night.session.close()
     night.path.unlink()
@@ -299,6 +302,7 @@ def test_lost_connection_is_a_gap_and_no_outage(night):
     assert gap.ended_ns - gap.began_ns == 110e9
 
 
+@pytest.mark.extended
 def test_account_is_only_told_again_after_a_change(night):
     before = night.happened
     night.read(10)

@@ -336,6 +336,7 @@ def test_health_quotes_windows_but_a_warning_is_short_and_does_not(number: int, 
     assert "Geheim" not in str(anonymize_inventory(path)[0])
 
 
+@pytest.mark.extended
 def test_replications_with_one_cause_share_a_finding_and_their_accepted_risks() -> None:
     rowan = Rowan()
     for name in ("LEARN", "PAYROLL"):

@@ -379,6 +379,7 @@ def test_paused_node_is_said_to_be_resumed_and_is() -> None:
     assert tried.world.cluster.nodes[first.id].state is NodeState.UP
 
 
+@pytest.mark.extended
 def test_vms_that_load_balancing_moves_are_named_and_stay_without_it() -> None:
     record = cluster_of(guest(0, 0, 16), *(guest(number, 1, 3) for number in (1, 2, 3, 4)), guest(5, 2, 16))
     forecast = planned(record, nodes=(0,), install_seconds=1800.0)

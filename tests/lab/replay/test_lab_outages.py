@@ -148,6 +148,7 @@ def test_a_setting_made_at_the_instant_of_the_failure_belongs_to_the_cluster_bef
     assert trainer.advice().helpful[0].gain == "1 min less for every VM"
 
 
+@pytest.mark.extended
 def test_lost_storage_is_repaired_at_its_time_and_nothing_helps(lab):
     record = cluster_with(*USUAL)
     trainer = lab(record).do(60, FailLun(record.volumes[0].lun), 200, RestoreLun(record.volumes[0].lun), 100)
@@ -166,6 +167,7 @@ def test_nothing_is_promised_while_the_cluster_is_still_at_work(lab):
     assert down_seconds_in(trainer.replay())["SAP"] > 240
 
 
+@pytest.mark.extended
 def test_nothing_is_promised_when_the_replay_differs_or_cant_be_checked(lab):
     trainer = lab(cluster_with(*USUAL)).do(60, CrashNode(1), 400)
     account = trainer.outages[-1]
@@ -188,6 +190,7 @@ def test_nothing_is_promised_when_the_replay_differs_or_cant_be_checked(lab):
         assert not advice.helpful
 
 
+@pytest.mark.extended
 def test_an_earlier_outage_is_replayed_without_the_next_one(lab):
     trainer = lab(cluster_with(*USUAL)).do(60, CrashNode(1), 400, PowerOnNode(1), 400, CrashNode(0), 400)
     assert set(trainer.advice(trainer.outages[0]).helpful[0].effect.saved_seconds) == {"MAIL", "SAP"}
@@ -237,6 +240,7 @@ def test_random_failures_replay_as_they_happened(lab, seed):
         assert advice.outcome in (ReplayOutcome.HELPED, ReplayOutcome.NOTHING_HELPS), advice.sentence
 
 
+@pytest.mark.extended
 def test_a_longer_wait_says_that_the_vms_keep_running_without_a_network(lab):
     record = cluster_with(*USUAL, wait_seconds=30)
     record = replace(record, volumes=(replace(record.volumes[0], share=r"\\FS01\VMs"),))

@@ -199,6 +199,7 @@ def test_read_only_lab_can_show_the_past(session: Session, path: Path) -> None:
     assert read_lab(path).last_command == 1
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows does not let an open file be deleted")
 def test_history_is_kept_and_saved_when_the_lab_file_is_deleted(
     session: Session, path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]

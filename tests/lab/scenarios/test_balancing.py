@@ -144,6 +144,7 @@ def test_scenario_saves_power_on_schedule_and_replays_identically(tmp_path: Path
     assert verify(lab).agrees
 
 
+@pytest.mark.extended
 def test_power_saving_without_automatic_mode_warns(tmp_path: Path) -> None:
     done = rehearse(read_scenario(read(tmp_path, SAVING.replace('mode = "automatic"', 'mode = "manual"'))))
     assert done.requests[0].result == "succeeded"

@@ -62,6 +62,7 @@ def test_every_test_says_what_it_rests_on() -> None:
     assert set(BASES) == {test.id for test in ALL_TESTS}
 
 
+@pytest.mark.extended
 def test_sound_inventory_succeeds_without_the_tests_that_have_no_data(sound: Json, tmp_path: Path) -> None:
     report = validate(imported(sound, tmp_path), ValidationPlan())
     verdicts = {result.id: result.verdict for result in report.results}
@@ -78,6 +79,7 @@ def test_sample_has_all_its_data() -> None:
     assert not validate(Cluster(sample("todays-business")), ValidationPlan()).counts[Verdict.NOT_CHECKED]
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("system.active-directory-ComputerSystem-Domain-None-hosts0")
 @pytest.mark.parametrize("hosts", [slice(None), slice(1)])
 @pytest.mark.parametrize(
@@ -103,6 +105,7 @@ def test_missing_value_is_neither_success_nor_trouble(
     assert (result.verdict, result.is_in_doubt) == (Verdict.NOT_CHECKED, False)
 
 
+@pytest.mark.extended
 def test_trouble_between_nodes_that_were_read_is_reported(sound: Json, tmp_path: Path) -> None:
     first, second, *_ = sound["hosts"]
     del first["Updates"], second["OperatingSystem"]["Caption"]
@@ -112,6 +115,7 @@ def test_trouble_between_nodes_that_were_read_is_reported(sound: Json, tmp_path:
     assert (reason.verdict, reason.about) == (Verdict.NOT_CHECKED, first["ComputerName"])
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("Misconfiguration.DRIVER-system.drivers")
 @pytest.mark.parametrize(
     ("wrong", "test"),
@@ -132,6 +136,7 @@ def test_simulated_trouble_is_reported(sound: Json, tmp_path: Path, wrong: Misco
     assert [finding.about for finding in result_of(cluster, test).findings if finding.verdict in TROUBLE] == [node.name]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("section", "state", "test"),
     [("groups", "Failed", "cluster.resource-status"), ("networks", "Partitioned", "network.communication")],

@@ -126,6 +126,7 @@ def test_pool_without_reserve_has_no_room_for_a_repair() -> None:
     assert _statement(lab, Aspect.POOL_RESERVE).rating is Rating.BAD
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("Resiliency.FOUR_COPIES-True")
 @pytest.mark.parametrize(("resiliency", "survives"), [(Resiliency.FOUR_COPIES, True), (TWO_WAY, False)])
 def test_rack_counts_with_its_drives(resiliency: Resiliency, survives: bool) -> None:
@@ -174,6 +175,7 @@ def test_report_shows_the_pool() -> None:
     assert "<h2>Storage Spaces Direct" not in Lab.new(vms=1).health().report()
 
 
+@pytest.mark.extended
 def test_json_names_the_drive_and_the_volumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "two.hvlab"
     _repairing(TWO_WAY).save(path)

@@ -103,6 +103,7 @@ def test_quiet_node_is_read_rarely_and_one_that_is_back_soon(cluster) -> None:
     assert delivered(cluster) == [LOST]
 
 
+@pytest.mark.extended
 def test_log_that_hangs_holds_up_no_reading_and_no_other_node(cluster) -> None:
     cluster.delay_ms = lambda question: inf if (question.computer, question.part) == ("HV01", Part.EVENTS) else 0
     cluster.wmi.events[SYSTEM] = [LOST]

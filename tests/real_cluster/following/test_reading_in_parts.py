@@ -159,6 +159,7 @@ def test_steps_vm_is_read_alone_and_an_older_full_reading_does_not_undo_it(conne
     assert follower.read_fully_ms < changed_ms < follower.read_vm_ms("HV03", TEST.guid.lower())
 
 
+@pytest.mark.extended
 def test_vm_that_its_node_no_longer_has_is_left_to_a_full_reading(connect) -> None:
     followed = connect(is_slow=False)
     followed.read()

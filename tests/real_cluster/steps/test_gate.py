@@ -360,6 +360,7 @@ def test_a_failover_to_the_target_isnt_a_migration_however_long_the_script_runs(
     assert carried.settle().end.cause is StepCause.VM_FAILED
 
 
+@pytest.mark.extended
 def test_a_step_is_unknown_while_its_node_is_silent(carried):
     carried.send(proposed(carried, "shut down"))
     carried.simulated.silence("HV01")

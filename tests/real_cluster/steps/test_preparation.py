@@ -105,6 +105,7 @@ def test_an_expansion_is_refused_if_another_disk_has_taken_the_place(path, is_re
     assert bool(why_stale([request], {VM: with_disk(path)}, now)) is is_refused
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("step", "rating"), [(TurnOffVm(VM), Rating.WARNING), (PauseVm(VM), Rating.IN_PROGRESS)])
 def test_going_on_without_the_settings_is_a_warning_if_something_can_be_lost(carried, monkeypatch, step, rating):
     delay_settings(carried, monkeypatch)
@@ -131,6 +132,7 @@ def test_a_reading_that_misses_the_vm_counts_as_none(carried):
     assert [remark.rating for remark in answer.result(0).news] == [Rating.WARNING]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("step", [StartVm(STOPPED_VM), LiveMigrate(VM, 1)])
 def test_starts_and_migrations_do_not_wait(carried, monkeypatch, step):
     delay_settings(carried, monkeypatch)

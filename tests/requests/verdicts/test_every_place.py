@@ -122,6 +122,7 @@ def test_node_whose_memory_was_not_read_is_the_last_choice_for_a_migration(tmp_p
     assert "the memory of N2" in last.explanation
 
 
+@pytest.mark.extended
 def test_places_agree_if_the_only_other_node_is_missing_from_the_list(tmp_path: Path) -> None:
     less = dict(with_less_knowledge(drawn_inventory(2)))["without one node"]
     assert list(disagreements(lab_of(less, tmp_path))) == []
@@ -146,6 +147,7 @@ def test_places_give_the_same_load_beside_a_vm_that_is_not_clustered(tmp_path: P
     assert list(disagreements(lab_of(drawn_inventory(458), tmp_path))) == []
 
 
+@pytest.mark.extended
 def test_validate_reports_a_certain_loss_of_quorum_although_no_vm_was_read(tmp_path: Path) -> None:
     lab = lab_of(dict(with_less_knowledge(drawn_inventory(8)))["without VMs and roles"], tmp_path)
     assert list(disagreements(lab)) == []

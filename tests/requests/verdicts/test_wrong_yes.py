@@ -64,6 +64,7 @@ def test_second_fault_does_not_explain_a_lost_virtual_disk(case: Case) -> None:
     assert not wrong_yes(case)
 
 
+@pytest.mark.extended
 def test_fault_of_a_node_only_matters_while_vms_can_restart_there() -> None:
     stalled = next(name for name in BAD_VALUES if name.startswith("storage-errors"))
     cut_off = "networkInterfaces.State Unavailable"

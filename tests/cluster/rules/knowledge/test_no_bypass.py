@@ -30,6 +30,7 @@ EXCEPTIONS = {
 """None of these decides on what is known."""
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("store", STORES)
 def test_nothing_else_reads_the_record(store: str) -> None:
     readers = set()

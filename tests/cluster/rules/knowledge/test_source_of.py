@@ -105,6 +105,7 @@ def test_clone_lacks_what_its_original_lacks(tmp_path: Path, generalised: bool) 
         assert [source.is_known for source in sources(lab, fact, "IDLE2", "WEB2")] == [False, True]
 
 
+@pytest.mark.extended
 def test_state_of_a_pools_volume_settles_the_access_that_nobody_asked_for(tmp_path: Path) -> None:
     def of_volumes(inventory: Json) -> set[Source]:
         cluster = imported(inventory, tmp_path).world.cluster

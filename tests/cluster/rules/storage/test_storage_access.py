@@ -334,6 +334,7 @@ def test_inconsistencies_are_reported(wrong: Callable[[ClusterRecord], ClusterRe
 # What a guest wrote
 
 
+@pytest.mark.extended
 @given(st.integers(40 * MIB, 64 * TIB), st.sampled_from([*PartitionStyle, None]))
 def test_partitions_never_take_more_than_the_disk(size_bytes: int, style: PartitionStyle | None) -> None:
     empty = DiskContents(style)

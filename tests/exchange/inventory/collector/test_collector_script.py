@@ -222,6 +222,7 @@ def test_collector_reads_what_a_vm_needs_of_a_node_and_no_key(tmp_path: Path) ->
     assert without_a_row(inventory) == set()
 
 
+@pytest.mark.extended
 @needs_powershell
 def test_collector_explains_missing_permissions(collected: tuple[str, Path]) -> None:
     found: Any = json.loads(collected[1].read_text(encoding="utf-8"))

@@ -68,6 +68,7 @@ def test_drives_and_unused_shares_are_no_volumes(tmp_path: Path) -> None:
     assert [volume.name for volume in lab_from(content, tmp_path).volumes] == ["Volume1"]
 
 
+@pytest.mark.extended
 def test_full_drive_without_vms_is_no_finding(tmp_path: Path) -> None:
     content = inventory_with("volume", 500 * GIB)
     content["hosts"][0]["Drives"].append({"Path": "R:\\", "Size": GIB, "FreeSpace": 0})

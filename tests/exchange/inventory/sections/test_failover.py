@@ -79,6 +79,7 @@ def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumMo
     assert after.vms[0].priority is Priority.HIGH
 
 
+@pytest.mark.extended
 def test_votes_follow_the_platform(tmp_path: Path) -> None:
     before = sample("small-business")
     nodes = (replace(before.nodes[0], has_vote=False), *before.nodes[1:])

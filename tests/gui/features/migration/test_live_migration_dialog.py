@@ -185,12 +185,14 @@ def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDi
     assert dialog.buttons.main.isEnabled()
 
 
+@pytest.mark.extended
 def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
     dialog = context.open(target=2)
     assert dialog.page.form.targets.currentItem().text(0) == "NODE3"
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(2))
 
 
+@pytest.mark.extended
 def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
@@ -211,6 +213,7 @@ def test_draft_has_one_forecast(context: OpenDialogs) -> None:
     assert (len(context.session.previews), context.session.forecasts) == (1, [])
 
 
+@pytest.mark.extended
 def test_forecast_stays_on_the_card_while_it_is_renewed(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -219,6 +222,7 @@ def test_forecast_stays_on_the_card_while_it_is_renewed(context: OpenDialogs) ->
     assert _answer(dialog) == ("Clients won't notice", "good")
 
 
+@pytest.mark.extended
 def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: OpenDialogs) -> None:
     dialog = context.open(target=1)
     form = dialog.page.form
@@ -233,6 +237,7 @@ def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: Op
     assert not form.shows_old_memory
 
 
+@pytest.mark.extended
 def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))
@@ -240,6 +245,7 @@ def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDial
     assert dialog.buttons.main.isEnabled()
 
 
+@pytest.mark.extended
 def test_100_mbit_link_gives_a_warning(context: OpenDialogs) -> None:
     dialog = context.open()
     slow = [Link(NodeId(n), MIGRATION, bytes_per_second=12.5e6) for n in range(3)]
@@ -251,6 +257,7 @@ def test_100_mbit_link_gives_a_warning(context: OpenDialogs) -> None:
     assert dialog.buttons.main.isEnabled()
 
 
+@pytest.mark.extended
 def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     dialog = context.open()
     context.change(msgspec.structs.replace(context.bridge.cluster.nodes[NodeId(1)], state=NodeState.PAUSED))
@@ -265,6 +272,7 @@ def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     assert dialog.page.form.targets.rows[-1].note == "NODE2 can't host virtual machines because it is paused."
 
 
+@pytest.mark.extended
 def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) -> None:
     dialog = context.open()
     assert (
@@ -275,6 +283,7 @@ def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) 
     assert dialog.job.draft.requests[0] == LiveMigrate(vm=VmId(0), to=NodeId(1), queue=True)
 
 
+@pytest.mark.extended
 def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
     dialog = context.open()
     network = dialog.page.form.network
@@ -318,6 +327,7 @@ def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs, mo
     assert dialog.buttons.stop.isHidden()
 
 
+@pytest.mark.extended
 def test_queued_migration_has_begun_no_step(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.job.send()
@@ -410,6 +420,7 @@ def test_the_vm_vanishes_while_the_form_is_open(context: OpenDialogs) -> None:
     assert dialog.context.window.messages == ["'Migrate VM00' was closed because VM00 is no longer in the cluster."]
 
 
+@pytest.mark.extended
 def test_the_link_is_cut_while_the_form_is_open(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -449,6 +460,7 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context.window.deleteLater()
 
 
+@pytest.mark.extended
 def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
@@ -469,6 +481,7 @@ def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDi
     assert _figures(dialog)["Passes"] == "3"
 
 
+@pytest.mark.extended
 def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record()
     off = msgspec.structs.replace(record.vms[0], state=type(record.vms[0].state).OFF, assigned_bytes=0)
@@ -501,6 +514,7 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     assert dialog.buttons.cancel.text() == "Run in &background", "one of them still runs"
 
 
+@pytest.mark.extended
 def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record(vms=2)
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
@@ -513,6 +527,7 @@ def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterR
     assert [request.vm for request, _ in context.session.asked] == [0]
 
 
+@pytest.mark.extended
 def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record(vms=2)
     there = msgspec.structs.replace(record.vms[0], owner=NodeId(1))
@@ -522,6 +537,7 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 
 
+@pytest.mark.extended
 def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     context.forecast()
@@ -567,6 +583,7 @@ def test_the_command_can_be_copied(context: OpenDialogs) -> None:
     QGuiApplication.clipboard().clear()
 
 
+@pytest.mark.extended
 def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     dialog = context.open()
     page = dialog.page
@@ -575,6 +592,7 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     assert "of 5 stars" in page.form.targets.topLevelItem(0).data(0, Qt.ItemDataRole.AccessibleTextRole)
 
 
+@pytest.mark.extended
 def test_warning_of_a_check_comes_with_the_judgment(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
         LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network.", subject="VM00"),)
@@ -608,6 +626,7 @@ def test_proposal_says_when_no_node_avoids_a_partner(dialogs_of: Callable[[Clust
     assert dialog.page.form.targets.rows[0].note.endswith("Every other node has one too.")
 
 
+@pytest.mark.extended
 def test_result_keeps_the_caveat_on_memory_that_was_not_read(
     dialogs_of: Callable[[ClusterRecord], OpenDialogs],
 ) -> None:

@@ -73,6 +73,7 @@ def _plan(cluster: Cluster, draft: CopyChoices, guids: Guids | None = None) -> C
     return planning.plan
 
 
+@pytest.mark.extended
 def test_copies_are_planned_one_after_another() -> None:
     cluster, guids = Cluster(_record()), Guids()
     draft = CopyChoices((cluster.vms[VM],), names_of("C##", 3), place=StoragePlace(VOLUME2))

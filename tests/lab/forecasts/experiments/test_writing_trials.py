@@ -36,6 +36,7 @@ def _world_and_route(san_speed: str = "400MB/s", device: Device = SAN) -> tuple[
     return world, WritingRoute(question, device, WritingConditions(speed_of(world.cluster, device)), has_tracks=True)
 
 
+@pytest.mark.extended
 def test_mean_latency_above_slow_warns_although_the_low_estimate_is_below() -> None:
     world, route = _world_and_route()
 

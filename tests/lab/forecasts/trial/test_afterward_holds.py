@@ -17,6 +17,7 @@ _CASES = [
 ]
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("sites-3", "failover-1", "storage-6", "processors-series-0", "space-0")
 @pytest.mark.parametrize(("kind", "seed"), _CASES)
 def test_job_warns_exactly_if_it_then_does_harm(kind: str, seed: int) -> None:

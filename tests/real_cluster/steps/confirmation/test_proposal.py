@@ -101,6 +101,7 @@ def test_way_back_says_which_memory_settings_of_a_running_vm_are_final(proposed,
     assert proposal.way_back.startswith(way_back)
 
 
+@pytest.mark.extended
 def test_nothing_is_proposed_without_a_successful_forecast_or_an_answer_to_each_question(proposed):
     with pytest.raises(LabError, match="the forecast isn't a success"):
         proposed(LiveMigrate(1, 0))

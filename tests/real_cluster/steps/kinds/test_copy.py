@@ -134,6 +134,7 @@ def test_steps_on_the_original_and_on_the_same_name_wait_for_the_copy(carried):
     assert carried.prepare(TakeSnapshot(2, "Another VM")) is not None
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("flaw", ["starts with its host", "is connected", "is running"])
 def test_unfinished_copy_is_not_the_result(tmp_path, flaw):
     with _allowed(tmp_path, host_record(_host_whose_vms_always_start())) as carried:

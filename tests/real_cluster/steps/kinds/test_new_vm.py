@@ -175,6 +175,7 @@ def test_vm_of_the_same_name_is_not_the_new_one_when_its_disk_is_elsewhere(conne
     assert find_new_vm(goal, [namesake, new]) is new
 
 
+@pytest.mark.extended
 def test_processor_settings_are_missing_when_only_compatibility_is(connect):
     carried = connect(twin_record())
     request = wish(carried.cluster, vcpus=1)

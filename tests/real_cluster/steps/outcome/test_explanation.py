@@ -262,6 +262,7 @@ def test_a_half_done_step_is_not_blamed_on_its_own_result(carried, sender, kind,
     assert (check.state, check.problems) == (state, ())
 
 
+@pytest.mark.extended
 def test_checks_are_not_repeated_on_an_old_reading(carried, sender, monkeypatch):
     monkeypatch.setattr(carried.source, "read_fully", lambda **_: None)
     fail(carried, sender, LiveMigrate(1, 1))

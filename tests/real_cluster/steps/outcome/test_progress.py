@@ -81,6 +81,7 @@ def test_job_that_ends_with_warnings_has_succeeded(job_state):
     assert [job.state for job in NodeJobs("HV1").list_file_jobs(answer, 9)] == [TaskState.SUCCEEDED]
 
 
+@pytest.mark.extended
 def test_only_watched_nodes_are_asked_and_their_failures_end_with_the_step():
     cluster = ScriptedCluster(SimulatedCluster(small_record()))
 

@@ -89,6 +89,7 @@ def test_limit_without_a_warning_covers_every_second_of_the_next_day(seed):
             assert warns(world.cluster, SetMemory(vm.id, settings)) is is_held_back, vm.load.memory
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(3))
 def test_simulated_day_holds_back_only_the_vm_that_was_warned_of(seed):

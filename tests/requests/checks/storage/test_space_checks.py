@@ -166,6 +166,7 @@ def test_request_needs_room_and_doubts_unread_space(kind: str, place: str, tmp_p
     assert {problem.code for problem in _about_space(request, lab.world.cluster, place)} == {"not-read"}
 
 
+@pytest.mark.extended
 @pytest.mark.quick_cases("add-disks")
 @pytest.mark.parametrize("kind", WRITES)
 def test_request_takes_as_much_of_any_place_as_of_a_volume(kind: str, tmp_path: Path) -> None:

@@ -138,6 +138,7 @@ def test_nodes_are_rated_by_remaining_resources_and_rules() -> None:
     assert rated[NodeId(0)].is_suitable
 
 
+@pytest.mark.extended
 @given(st.integers(1, 40))
 def test_many_vms_are_spread_evenly_within_pool_limits(count: int) -> None:
     record = storage_record(busy_guest(0), busy_guest(1))
