@@ -198,7 +198,8 @@ def test_arrow_keys_go_through_the_parts_whose_buttons_stay_in_place(qtbot: QtBo
     page.switch.buttons[HealthPart.FINDINGS].setFocus()
     qtbot.wait_for_answers()
     place = page.switch.mapTo(app.window, QPoint())
-    for part in list(HealthPart)[1:]:
+    parts_of_a_lab = [part for part in HealthPart if part is not HealthPart.CHANGES]
+    for part in parts_of_a_lab[1:]:
         qtbot.keyClick(app.window.focusWidget(), Qt.Key.Key_Right)
         qtbot.wait_for_answers()
         assert (page.part, page.switch.mapTo(app.window, QPoint())) == (part, place)

@@ -88,7 +88,9 @@ class DailyReportDialog(FormDialog):
         self._saved_text = ""
         self._is_warned_of_loss = False
         picture = QWidget()
-        super().__init__(AnswerPage(tr("Daily report"), "daily report", rows, picture), parent)
+        page = AnswerPage(tr("Daily report"), "daily report", rows, picture)
+        page.fits_contents = True  # A quiet morning's report has only a few lines.
+        super().__init__(page, parent)
         self.setObjectName("daily report")
         self.report: DailyReport | None = None
         self.addresses.setFixedHeight((_ADDRESS_LINES + 1) * self.fontMetrics().lineSpacing())
