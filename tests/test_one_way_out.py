@@ -29,6 +29,7 @@ _COPY_OTHER_TEXT = {
     "gui/features/new_lab/create_lab/dialog.py",
     "gui/features/vms/import_vm/cards.py",
     "gui/graphs/exporting/export.py",
+    "gui/jobs/vm_table/table.py",
     "gui/moves/move_list.py",
     "gui/shell/help/about_dialog.py",
     "gui/shell/help/problem_report.py",

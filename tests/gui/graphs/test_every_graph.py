@@ -49,7 +49,7 @@ def test_every_painted_graph_has_a_table() -> None:
         return any(getattr(member, "name", "") == "table" for ancestor in own for member in ancestor.body)
 
     graphs = [name for name in _classes() if "PaintedGraph" in _lineage(name)[1:]]
-    base_classes = ["Lanes", "MarginChart", "ReportChart"]
+    base_classes = ["MarginChart", "ReportChart"]
     assert sorted(name for name in graphs if not has_table(name)) == base_classes, "Only a base class may lack one."
 
 

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from annotationlib import Format, get_annotations
 
 import pytest
 
@@ -39,7 +40,7 @@ def test_each_entry_names_its_job_and_the_words_for_it():
         if issubclass(job_class, RequestJob):
             assert entry.load_words is None
         else:
-            worded_class = entry.load_words().__annotations__["job"]
+            worded_class = get_annotations(entry.load_words(), format=Format.STRING)["job"]
             assert worded_class in [base.__name__ for base in job_class.__mro__]
 
 
