@@ -3,6 +3,7 @@
 Begin with `running/session`. The folders, from the top down:
 
 - `batch`: work without a window, such as `rehearsal`, `verification` and `unattended`.
+- `drafts`: what the form of a job asks for, planned for all its VMs together, and the cures that are tried on it.
 - `running`: `session` (what the window and the command line use) -> `engine_loop` (turn by turn) -> `outbox` (what the
   window is told). `undo` goes to other moments, and `questions` passes long questions to other processes.
 - `scenarios` (TOML files with a cluster and timed requests) and `importing` (real clusters and samples).

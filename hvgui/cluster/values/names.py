@@ -1,9 +1,13 @@
-"""Formats lists of names for sentences, and generates unique names and file names."""
+"""Formats lists of names for sentences, sorts names, and generates unique names and file names."""
 
 import itertools
 import re
 from collections.abc import Callable, Sequence
+from functools import lru_cache
 
+NameKey = str
+
+_PARTS = re.compile(r"(\d+)")
 _NOT_IN_FILE_NAMES = re.compile(r'[<>:"/\\|?*]')
 _DEVICE_NAME = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
 
@@ -49,3 +53,19 @@ def unique_name(
     """
     names = (first if number == start and first is not None else numbered(number) for number in itertools.count(start))
     return next(name for name in names if not is_taken(name))
+
+
+@lru_cache(maxsize=65_536)
+def name_key(name: str) -> NameKey:
+    """Return a key that sorts names naturally: NODE2 before NODE10, ignoring case.
+
+    It is one string, because tuples take five times as long to sort. Numbers come before words, and short ones first.
+    """
+    key = ""
+    for part in _PARTS.split(name.casefold()):
+        if part.isdecimal():
+            digits = str(int(part))
+            key += f"\1{chr(len(digits))}{digits}"
+        elif part:
+            key += f"\2{part}\0"
+    return key

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import stays_until_ns
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.cards.card_style import NO_SHADE
 from hvgui.gui.cards.descriptions import last_known_lines, lines_about
@@ -51,7 +52,6 @@ from hvgui.gui.model.labels.states import metric_value, part_of
 from hvgui.gui.model.labels.storage import coordinator_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
 
 

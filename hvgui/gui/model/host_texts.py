@@ -177,9 +177,6 @@ HOST_TEXTS = {
     "'{dialog}' was closed because {vm} is no longer in the cluster.": (
         "'{dialog}' was closed because {vm} is no longer on the host."
     ),
-    "The lab can't simulate this until the cluster is read again.": (
-        "The lab can't simulate this until the host is read again."
-    ),
     "Can't open the dialog because a VM is no longer in the cluster.": (
         "Can't open the dialog because a VM is no longer on the host."
     ),

@@ -1,9 +1,7 @@
 """The structure of the tree: which object is below which, sorted by name and filtered."""
 
-import re
 from bisect import bisect_left
 from collections.abc import Iterator
-from functools import lru_cache
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
@@ -11,6 +9,7 @@ from hvgui.cluster.records.storage import San
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import NameKey, name_key
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.vms import BRANCHES, node_name, ref_name
@@ -31,25 +30,6 @@ from hvgui.gui.model.objects import (
     vm_keys,
     vm_ref,
 )
-
-NameKey = str
-_PARTS = re.compile(r"(\d+)")
-
-
-@lru_cache(maxsize=65_536)
-def name_key(name: str) -> NameKey:
-    """Return a key that sorts names naturally: NODE2 before NODE10, ignoring case.
-
-    It is one string, because tuples take five times as long to sort. Numbers come before words, and short ones first.
-    """
-    key = ""
-    for part in _PARTS.split(name.casefold()):
-        if part.isdecimal():
-            digits = str(int(part))
-            key += f"\1{chr(len(digits))}{digits}"
-        elif part:
-            key += f"\2{part}\0"
-    return key
 
 
 def _places_around(node: Node | San) -> Iterator[FaultDomain]:

@@ -26,11 +26,11 @@ from hvgui.cluster.rules.quorum import (
     witness_lun,
 )
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.verdicts.node_statements import quorum_statement

@@ -12,10 +12,10 @@ from hvgui.cluster.rules.knowledge.unread_sites import sans_without_site
 from hvgui.cluster.rules.storage.offloading import file_system_of
 from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.commands.request_commands import always_refused
 from hvgui.gui.features.storage.offload_fields import file_system_field, file_system_text, odx_field, odx_text
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr

@@ -10,6 +10,7 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.results.what_if import SideQuestion, SideSubject
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
@@ -19,7 +20,6 @@ from hvgui.gui.measurements.history import last_migration
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.model.scheduling.slices import Slices
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name

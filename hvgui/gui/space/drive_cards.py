@@ -22,6 +22,7 @@ from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_capacity import capacity, data_shares
 from hvgui.cluster.rules.storage.pool_health import drive_name
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart
@@ -30,7 +31,6 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES, drive_title, missing_bytes, node_drives_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Ref, drive_ref, node_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors

@@ -6,12 +6,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead, known_room, place_size, rating_of_share
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, local_drive_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, share_gauge
 
 _Row = NodeDrive | Volume

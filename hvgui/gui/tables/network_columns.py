@@ -17,6 +17,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import vms_on_switch
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.hardware_cache import cached
@@ -32,7 +33,6 @@ from hvgui.gui.model.labels.network import (
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.link_traffic import is_link_load_assumed, load_text, traffic_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, switch_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.look_columns import RowLooks
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, quiet, share_gauge

@@ -16,6 +16,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.knowledge.facts import source_of, unread_names
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.versions import system_of
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
@@ -23,7 +24,6 @@ from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.nodes import is_load_unknown
 from hvgui.gui.model.labels.states import part_of, percent, rate_or_dash
 from hvgui.gui.model.objects import Ref, node_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.look_columns import RowLooks
 from hvgui.gui.tables.table_model import (

@@ -22,6 +22,7 @@ from hvgui.cluster.rules.storage.pool_health import repair_progress
 from hvgui.cluster.rules.storage.volume_space import PlaceSize, place_size, rating_of_share
 from hvgui.cluster.rules.vms.guests import bus_order, disk_at
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
@@ -36,7 +37,6 @@ from hvgui.gui.model.labels.storage import (
 )
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, drive_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.disk_growth import disk_growth_bytes

@@ -18,12 +18,12 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.storage.base_images import is_base_image, vms_on_image
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, VmSpace, place_size, vm_space
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, file_ref, record_of, vm_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.record_table import RecordTable

@@ -28,6 +28,7 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     pressure,
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolated_node
@@ -46,7 +47,6 @@ from hvgui.gui.model.looks.any_object import list_state_texts
 from hvgui.gui.model.migration import bar_share
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.vm_facts import VM_FACTS, FactValue
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Gauge

@@ -1,17 +1,13 @@
 """The button that copies the PowerShell of a dialog, and the only function that puts PowerShell on the clipboard."""
 
-from collections.abc import Sequence
-
 from PySide6.QtCore import QEvent, Qt
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.console import for_console, is_block
-from hvgui.requests.core.request_in_lab import RequestInLab
+from hvgui.requests.core.request_in_lab import Copyable
 
-Copyable = Sequence[RequestInLab] | str
-"""Requests, or PowerShell that has been written already, such as that of a real step."""
 NO_COMMANDS = "There is no change to copy yet."
 _WITH_GUARDS = "Copies one block, which checks the cluster first and stops at the first error."
 

@@ -1,6 +1,6 @@
 """A request together with the cluster that it was made for, from which its PowerShell can be written at any time."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
@@ -30,3 +30,7 @@ def requests_in_lab(requests: Iterable[Request], cluster: Cluster) -> tuple[Requ
         return ()
     before = cluster.fork()
     return tuple(RequestInLab(request, before) for request in requests)
+
+
+Copyable = Sequence[RequestInLab] | str
+"""Requests, or PowerShell that has been written already, such as that of a real step."""

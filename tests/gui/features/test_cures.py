@@ -15,15 +15,15 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.imports.copy_plan import CopyChoices
 from hvgui.exchange.imports.copy_planning import CopyPlanning, Guids
-from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
+from hvgui.gui.features.migration.migrate.planner import MigrationPlanner
 from hvgui.gui.features.migration.migrate.refused_plan import refusal_of
 from hvgui.gui.features.vms.import_vm import job as import_job
-from hvgui.gui.features.vms.memory.draft import check_changes, draft_of
-from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.jobs.refusals.cure_search import CureSearch
-from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.jobs.refusals.refusal import first_refused
 from hvgui.gui.jobs.refusals.remedies import cures_of
+from hvgui.lab.drafts.cure_trial import CureTrial
+from hvgui.lab.drafts.memory import check_changes, draft_of
+from hvgui.lab.drafts.memory_edits import MemoryEdits
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.placing.migrations import MigrationChoices

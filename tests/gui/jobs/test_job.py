@@ -16,11 +16,11 @@ from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.answers.rated_answer import rated_answer
 from hvgui.gui.jobs.dialogs.button_states import button_states_of
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.model.bridge import WantedRehearsal
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt
 from hvgui.requests.core.problems import Problem

@@ -13,6 +13,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.details.idle_status import _of_vms
 from hvgui.gui.details.state_line import state_line
@@ -21,7 +22,6 @@ from hvgui.gui.features.network.map_tab import NetworkMap
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, ref_of, tree_key, vm_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.tree_text import cell_icon, in_place_of_state, state_text
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.tables.node_columns import NODE_TABLE

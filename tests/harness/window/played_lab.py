@@ -4,12 +4,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Phase, TaskKind
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.kind import JobKind, JobKinds
 from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.messages.frames import Frame, Pace, Receipt, Timeline
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.window.scripted_session import ScriptedSession, live_task, play

@@ -11,11 +11,11 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
-from hvgui.gui.features.storage.disks.add_disk.choices import ranked_places
 from hvgui.gui.jobs.listing.running import running_jobs
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.step_list import StepState
+from hvgui.lab.drafts.disk_places import ranked_places
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.stories.following.test_carrying_out import Administrator

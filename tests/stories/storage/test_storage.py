@@ -16,12 +16,12 @@ from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.ids import LunId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_seconds
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
-from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.disks.partition_bars import DiskSelection
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.lab.drafts.disk_entries import DiskSource
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.storage.sans import FailPath, RestorePath
 from tests.harness.window.user_actions import (

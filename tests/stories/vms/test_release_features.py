@@ -9,7 +9,6 @@ from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
-from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
@@ -18,6 +17,7 @@ from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.forms.lists import CheckList
+from hvgui.lab.drafts.disk_entries import DiskSource
 from hvgui.requests.vms.settings import SetCheckpointType
 from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.user_actions import (

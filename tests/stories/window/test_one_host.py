@@ -18,7 +18,6 @@ from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
-from hvgui.gui.features.storage.disks.add_disk.choices import lasting_home, ranked_places
 from hvgui.gui.features.vms.import_export import export_form
 from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.model.labels.vms import ref_name
@@ -28,6 +27,7 @@ from hvgui.gui.shell import start_page
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.start_page import StartPage
+from hvgui.lab.drafts.disk_places import lasting_home, ranked_places
 from tests.harness.inventories.one_host import desktop, half_read, host_record, server
 from tests.harness.inventories.two_worlds import Shown
 from tests.harness.real_cluster.followed_window import FollowedWindow

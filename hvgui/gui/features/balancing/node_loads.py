@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import WatchedResource
 from hvgui.cluster.results.brief import Detail
 from hvgui.cluster.results.metrics import BalancingMetrics
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text, span_text
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:

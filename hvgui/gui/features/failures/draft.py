@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.failures.modes import DRIVE, HEARTBEATS, POWER, RANDOM, FailureMode, Subject
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.model.objects import Kind
+from hvgui.lab.drafts.draft import Draft
 from hvgui.requests.core.request import Request
 
 SIDE_LETTERS = "ABCD"

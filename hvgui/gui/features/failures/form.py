@@ -16,7 +16,6 @@ from hvgui.gui.features.failures import modes
 from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
 from hvgui.gui.features.failures.modes import MODES, FailureGroup, FailureMode, Subject, nearest_subject, subject_name
 from hvgui.gui.features.failures.random_fields import RandomFields
-from hvgui.gui.jobs.draft import CheckedRequest
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, exists, node_ref
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
@@ -24,6 +23,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Label, enable_unless, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field, choice, decimal, number, sentence
 from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.lab.drafts.draft import CheckedRequest
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.repairs import RestoreLater, repair_of
 from hvgui.requests.network.cluster_networks import PartitionNetwork, SetHeartbeatLoss

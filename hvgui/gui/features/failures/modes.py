@@ -10,10 +10,9 @@ from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.rules.fault_domains import nodes_in, places
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, name_key
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, link_ref, node_ref, place_at, place_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace

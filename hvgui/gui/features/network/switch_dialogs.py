@@ -5,14 +5,13 @@ from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import every_switch, switch_name, switch_named
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
-from hvgui.cluster.values.names import unique_name
+from hvgui.cluster.values.names import name_key, unique_name
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import node_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, options, text

@@ -21,7 +21,6 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.nodes import add_node_draft
 from hvgui.gui.features.nodes.add_node_draft import AddNodeDraft
 from hvgui.gui.jobs.dialogs.form import JobForm
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.model.labels.validation import counted_verdicts
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, node_ref, san_ref
@@ -29,17 +28,17 @@ from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.copy_powershell import Copyable
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, quantity, text
 from hvgui.gui.widgets.forms.form_page import FormPage, in_columns
 from hvgui.gui.widgets.forms.quantity_field import MEMORY
 from hvgui.gui.widgets.server_hardware import processor_titles, server_text, speed_titles, virtualization_field
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.validation.running import ValidationPlan
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.core.request_in_lab import RequestInLab
+from hvgui.requests.core.request_in_lab import Copyable, RequestInLab
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import MAX_SOCKETS, NewServer, ServerLink, ServerPath
 

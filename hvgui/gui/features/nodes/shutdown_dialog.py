@@ -22,7 +22,6 @@ from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.dialogs.form import JobForm
 from hvgui.gui.jobs.dialogs.request_dialog import RequestDialog
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.views import GraphView, plain_curve, work_span
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.phase import JobPhase
@@ -34,6 +33,7 @@ from hvgui.gui.moves.remaining import Drop, falling_line
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, options
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.lab.messages.frames import Forecast, Frame
 from hvgui.requests.nodes.shutdown import ShutDownCluster, StartCluster

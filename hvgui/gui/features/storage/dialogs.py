@@ -12,7 +12,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import SanId
-from hvgui.cluster.values.names import unique_name
+from hvgui.cluster.values.names import name_key, unique_name
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.command import LUN, SAN
 from hvgui.gui.commands.context import CommandContext
@@ -22,7 +22,6 @@ from hvgui.gui.graphs.painted.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.storage import use_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, quantity, text

@@ -20,6 +20,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.graphs.axes import AxisOrigin, Quantity
@@ -33,7 +34,6 @@ from hvgui.gui.graphs.plotting.plot import ChartStyle, Drawing, LineStyle
 from hvgui.gui.measurements.history import GraphHistory
 from hvgui.gui.measurements.ring_buffers import Line, Series
 from hvgui.gui.model.labels.figures import is_sample_assumed
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import TONE_ICONS
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name

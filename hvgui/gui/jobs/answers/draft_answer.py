@@ -13,9 +13,9 @@ from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
 from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.gui.jobs.answers.sentences import with_explanations, with_reasons, with_wait_in_quiet_line
 from hvgui.gui.jobs.answers.unknowns import with_unknowns
-from hvgui.gui.jobs.draft import ALREADY_SO_CODES, Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import ALREADY_SO_CODES, Draft
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.lab.forecasts.answers.job_caveats import untried_harm
 from hvgui.lab.forecasts.answers.left_out import with_left_out

@@ -7,15 +7,14 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
 from hvgui.gui.widgets.forms.fields import sentence
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage, add_row, rows_layout
 from hvgui.gui.widgets.step_list import ListedStep, StepList
+from hvgui.lab.drafts.draft import CheckedRequest, Draft, solve_first
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 

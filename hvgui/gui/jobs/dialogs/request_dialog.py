@@ -8,13 +8,13 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.results.brief import Brief
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.dialogs.form import JobForm
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, PictureArea
+from hvgui.lab.drafts.draft import Draft
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:

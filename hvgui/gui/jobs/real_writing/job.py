@@ -9,7 +9,6 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.exchange.recording.live_readings import FileWork
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.views import SECONDS_BEFORE
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lanes.stretches import LaneStage, Stretch
@@ -17,6 +16,7 @@ from hvgui.gui.jobs.real_writing.neighbors import NeighborWait
 from hvgui.gui.jobs.real_writing.written import ALMOST_DONE, PlannedWrite, WrittenSoFar, join_progress
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.messages.step_progress import StepProgress
 from hvgui.requests.core.request import changed_vms
 

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
+from hvgui.lab.drafts.draft import Draft
 from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfSpace
 from hvgui.requests.core.request import Request
 from hvgui.requests.placing.migration_bookings import Migration

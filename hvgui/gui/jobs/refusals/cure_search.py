@@ -10,9 +10,9 @@ from hvgui.cluster.results.afterward import AFTERWARD_CODES, StandingQuestion, w
 from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS
-from hvgui.gui.jobs.draft import Draft, Ladder
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.scheduling.slices import Slices
+from hvgui.lab.drafts.draft import Draft, Ladder
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request

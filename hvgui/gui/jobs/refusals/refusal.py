@@ -10,8 +10,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.answers.sentences import with_explanations
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.drafts.draft import Draft
 from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfRoom, LackOfSpace
 from hvgui.requests.core.problems import Problem, Severity
 from hvgui.requests.core.request import Request

@@ -4,7 +4,6 @@ from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QBoxLayout, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.refusals.candidates import candidates_of
 from hvgui.gui.jobs.refusals.feature_rows import FeatureComparison, compare_features
 from hvgui.gui.jobs.refusals.feature_table import FeatureTable
@@ -16,6 +15,7 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, link_button, spring, vbox
 from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.lab.drafts.draft import Draft
 from hvgui.requests.conditions.condition import Fix
 
 _BARS_IN_A_PART = 2

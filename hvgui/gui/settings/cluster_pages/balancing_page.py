@@ -20,7 +20,7 @@ from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.balancers import balances_itself, has_own_balancing
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, name_key
 from hvgui.gui.features.balancing.node_loads import LoadRequester
 from hvgui.gui.features.balancing.properties import power_settings_text
 from hvgui.gui.model.labels.balancing import (
@@ -33,7 +33,6 @@ from hvgui.gui.model.labels.balancing import (
     share_text,
     span_text,
 )
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import SettingsPage, why_unchecked
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.plain_text import without_mnemonic

@@ -11,13 +11,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import VmId, VolumeId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.commands.lazy_dialogs import DialogAssembly, Steps, built
 from hvgui.gui.model.labels.affinity_rules import KINDS, free_rule_name, free_set_name, rule_text, set_text
 from hvgui.gui.model.labels.failover import priority_of
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import Card, SettingsPage
 from hvgui.gui.settings.setting import NOT_READ, Setting
 from hvgui.gui.settings.subject import Subject

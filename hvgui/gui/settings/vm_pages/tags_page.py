@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QListWidgetItem
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.gui.model.tree import name_key
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, text

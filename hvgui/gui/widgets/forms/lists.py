@@ -21,10 +21,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.results.tones import Drawing
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.scheduling.slices import Slices
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr

@@ -4,8 +4,8 @@ import pytest
 
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.migration.migrate.planner import MigrationPlanner
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.placing.migrations import MigrationChoices

@@ -12,8 +12,8 @@ from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.migration.migrate.planner import MigrationPlanner
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import LiveMigrate

@@ -7,8 +7,7 @@ import pytest
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.nodes.drain.job import DrainDraft
-from hvgui.gui.jobs.draft import CheckedRequest, Draft
-from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.lab.drafts.draft import CheckedRequest, Draft, solve_first
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.snapshots import TakeSnapshot

@@ -5,8 +5,9 @@ import pytest
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob, draft_of
+from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.lab.drafts.new_disks import draft_of
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks

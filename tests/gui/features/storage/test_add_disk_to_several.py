@@ -12,10 +12,10 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of as own_words
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
-from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisks, draft_for_several
 from hvgui.gui.features.storage.disks.add_disk.several_rows import disk_row
 from hvgui.gui.jobs.answers.draft_answer import draft_answer
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.lab.drafts.equal_disks import EqualDisks, draft_for_several
 from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion, preview
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
 from tests.harness.window.stepped_lab import answer_of

@@ -5,10 +5,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.vms.memory.draft import check_changes, draft_of
-from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.lab.drafts.memory import check_changes, draft_of
+from hvgui.lab.drafts.memory_edits import MemoryEdits
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.engine_world import NODE1, NODE2, guest

@@ -26,7 +26,6 @@ from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.network.map_tab import NetworkMapTab
 from hvgui.gui.features.network.switch_learning.tab import SwitchTab
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
-from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.volume.tab import VolumeTab
 from hvgui.gui.features.vms.access_path_picture import AccessPathPicture
@@ -47,6 +46,7 @@ from hvgui.gui.shell.tour.summary import TourSummary
 from hvgui.gui.style.screen_fit import ScrolledWindow
 from hvgui.gui.style.settings import recent_files, settings
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.lab.drafts.disk_entries import DiskSource
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.settings import RenameVm
 from tests.harness.long_form import IS_LONG

@@ -5,9 +5,8 @@ from dataclasses import dataclass
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Tip, TipState
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
-from hvgui.gui.jobs.draft import CheckedRequest, Draft
-from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import CheckedRequest, Draft, solve_first
 from hvgui.lab.forecasts.nodes.balancing import request_for_move
 from hvgui.requests.balancing.load_balancing import ImplementTip
 from hvgui.requests.core.problems import blockers

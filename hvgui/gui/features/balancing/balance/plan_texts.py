@@ -12,10 +12,9 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, name_key
 from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.judge import judge
 from hvgui.requests.core.request import vm_name

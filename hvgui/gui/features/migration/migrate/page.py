@@ -12,10 +12,10 @@ from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView
-from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.form import MigrateForm
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
+from hvgui.gui.features.migration.migrate.planner import MigrationPlanner
 from hvgui.gui.features.migration.migrate.speed import network_names
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.jobs.phase import JobPhase

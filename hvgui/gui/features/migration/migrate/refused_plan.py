@@ -1,12 +1,12 @@
 """The refusal of a VM that can't migrate, and the remedy that Migrate offers for it."""
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.jobs.draft import CheckedRequest, Draft
-from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, first_refused
 from hvgui.gui.jobs.refusals.remedies import RemedyJob, cures_of
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.cure_trial import CureTrial
+from hvgui.lab.drafts.draft import CheckedRequest, Draft
 from hvgui.lab.findings.unmovable_vms import migration_fixes
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix

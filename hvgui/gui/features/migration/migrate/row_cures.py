@@ -8,11 +8,11 @@ from msgspec.structs import replace
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.refused_plan import find_fix, refusal_of
-from hvgui.gui.jobs.draft import MAX_OTHER_NODES
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.cure_trial import CureTrial
+from hvgui.lab.drafts.draft import MAX_OTHER_NODES
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix

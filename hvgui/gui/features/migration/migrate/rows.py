@@ -7,13 +7,13 @@ from hvgui.cluster.results.brief import OWN_WORDS, PENDING, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.vm_table.rows import TargetOption, VmRow
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.rows import row_of
 from hvgui.gui.style.translate import tr

@@ -10,12 +10,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.jobs.answers.figures import time_figures
 from hvgui.gui.jobs.answers.sentences import end_text
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.core.request import vm_name
 

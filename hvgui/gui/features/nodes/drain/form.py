@@ -6,20 +6,18 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, name_key
 from hvgui.gui.features.nodes.drain.job import DrainDraft, DrainJob, Goal
-from hvgui.gui.jobs.draft import CheckedRequest
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
-from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.lab.drafts.draft import CheckedRequest, solve_first
 from hvgui.requests.checks.migration.migration_checks import live_migration_limit
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request

@@ -20,7 +20,6 @@ from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.jobs.backends.lab_backend import LabBackend
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.part import JobPart
@@ -29,11 +28,11 @@ from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.copy_powershell import Copyable
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.maintenance.night_harm import unread_facts
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.core.request_in_lab import requests_in_lab
+from hvgui.requests.core.request_in_lab import Copyable, requests_in_lab
 from hvgui.requests.findings.gaps import finding_kind_of
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 

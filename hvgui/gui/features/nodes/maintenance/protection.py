@@ -7,9 +7,9 @@ from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.scheduling.slices import Slices
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.forms.lists import RowFilter, listing

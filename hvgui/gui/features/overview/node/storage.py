@@ -15,6 +15,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.storage.node_drives import drives_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, RIGHT, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
@@ -24,7 +25,6 @@ from hvgui.gui.model.hardware_cache import cached
 from hvgui.gui.model.labels.storage import free_space_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, local_drive_ref
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.tree_model import vms_of_mime
 

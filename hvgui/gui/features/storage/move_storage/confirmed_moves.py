@@ -6,7 +6,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, open_in_steps
 from hvgui.gui.features.storage.move_storage.dialog import dialog_of_job
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
-from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.lab.drafts.draft import CheckedRequest, Draft
 from hvgui.requests.migration.moved_bytes import moved_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
 

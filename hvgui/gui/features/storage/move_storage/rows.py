@@ -7,10 +7,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.storage.move_storage.draft import MoveRow, MoveStorageDraft
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
-from hvgui.gui.features.storage.move_storage.several_moves import size_text
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.places import cure_for_space, place_targets
 from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
@@ -18,6 +15,8 @@ from hvgui.gui.jobs.vm_table.stage import TableStage
 from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import Draft
+from hvgui.lab.drafts.storage_moves import MoveRow, MoveStorageDraft, size_text
 from hvgui.requests.checks.storage.volume_choice import volume_options
 from hvgui.requests.migration.moved_bytes import moved_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage

@@ -5,41 +5,15 @@ from collections.abc import Mapping
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.assumed_figures import made_up_bytes
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
-from hvgui.cluster.rules.vms.vm_lookup import vm_label
-from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.features.storage.move_storage.draft import MoveRow, MoveStorageDraft
-from hvgui.gui.jobs.draft import ALREADY_SO_CODES, CheckedRequest, Draft
 from hvgui.gui.jobs.vm_table.steering import Steering
-from hvgui.gui.model.labels.jobs import select_a_vm, solve_first
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import ALREADY_SO_CODES, CheckedRequest, Draft, select_a_vm, solve_first
+from hvgui.lab.drafts.storage_moves import MoveRow, MoveStorageDraft
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.storage_migration import MoveStorage
-from hvgui.requests.migration.volume_evacuation import stored_bytes
 from hvgui.requests.placing.storage_moves import StorageMovesPlanning
-
-_MAX_PLACES = 2
-
-
-def size_text(cluster: Cluster, vm: VirtualMachine, size_bytes: int) -> str:
-    """Return the size of a VM's files for its row."""
-    if not size_bytes and source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess:
-        return tr("Not read")
-    return marked(format_bytes(size_bytes), made_up_bytes(cluster, vm) > 0)
-
-
-def row_of_whole_vm(cluster: Cluster, vm: VirtualMachine) -> MoveRow:
-    """Return the row of a VM that moves with all its files, as it is while it stays."""
-    places = list_names([place.name_in_sentence(cluster) for place in places_of(cluster, vm.disks)], _MAX_PLACES)
-    reason = tr("Stays on {places}", places=places) if places else tr("Stays where it is")
-    return MoveRow(vm_label(cluster, vm), size_text(cluster, vm, stored_bytes(cluster, vm)), reason=reason)
 
 
 class SeveralMoves(StorageMovesPlanning):

@@ -18,7 +18,6 @@ from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.answers.sentences import forecast_seconds
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.views import GraphView, forecast_line, plain_curve, work_span
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob, step_state_of
@@ -28,6 +27,7 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, drive_ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.forecasts.preview import PoolBytesLeft, PreviewQuestion
 from hvgui.lab.messages.frames import Frame
 from hvgui.requests.checks.storage.pool_checks import rounded

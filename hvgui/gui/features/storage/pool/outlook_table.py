@@ -18,9 +18,8 @@ from hvgui.cluster.rules.storage.pool_health import (
     pool_volume_name,
 )
 from hvgui.cluster.values.ids import LunId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, name_key
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr

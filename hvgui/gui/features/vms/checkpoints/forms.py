@@ -7,10 +7,10 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.dialogs.form import JobForm
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, text
+from hvgui.lab.drafts.draft import Draft
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import (

@@ -34,7 +34,6 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.backends.backend import OnRealCluster
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.course import JobWords
 from hvgui.gui.jobs.graphs.load_views import load_metrics, writing_views
 from hvgui.gui.jobs.graphs.recorded_series import RecordedSeries
@@ -51,6 +50,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.step_list import ListedStep
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.forecasts.answers.checkpoint_time import is_checkpoint_time_unknown, saves_vm_first
 from hvgui.lab.forecasts.preview import CheckpointBytes, PreviewQuestion
 from hvgui.lab.forecasts.sizes.vms import snapshot_forecast_text

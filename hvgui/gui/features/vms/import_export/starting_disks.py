@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
-from hvgui.gui.model.tree import name_key
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.requests.checks.disks.starting_disk import has_children, is_image

@@ -5,6 +5,7 @@ from functools import partial
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.copy_plan import CopyPlan, CopyRow, CopyTarget, PlannedCopy
 from hvgui.gui.commands.context import CommandContext
@@ -18,7 +19,6 @@ from hvgui.gui.jobs.vm_table.stage import TableStage
 from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.storage.volume_choice import volume_options
 from hvgui.requests.checks.vms.new_vm_checks import files_bytes

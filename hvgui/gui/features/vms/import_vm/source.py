@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vms.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.copy_plan import Source, file_problems, vm_of
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
@@ -21,7 +22,6 @@ from hvgui.gui.features.vms.import_vm.contents import ExportReader, check_only, 
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling.plain_timer import timer
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, heading_for, push_button, vbox, with_name

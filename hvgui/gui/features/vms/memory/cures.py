@@ -12,12 +12,12 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.answer import describe_memory, find_shortages
 from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
 from hvgui.gui.features.vms.memory.diagnosis import MemoryRemark, seriousness
-from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
-from hvgui.gui.jobs.refusals.cure_trial import CureTrial
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
 from hvgui.gui.jobs.refusals.remedies import cures_of, largest_size_that_fits
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.cure_trial import CureTrial
+from hvgui.lab.drafts.memory import MemoryDraft
 from hvgui.requests.checks.memory.memory_checks import WEIGHT
 from hvgui.requests.checks.memory.memory_shortage import DEMAND_ABOVE_LIMIT, UNMET_DEMAND
 from hvgui.requests.conditions.checked import fix_for

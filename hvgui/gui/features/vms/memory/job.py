@@ -8,12 +8,12 @@ from PySide6.QtCore import Signal
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.drafts.memory import MemoryDraft
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.vms.memory_and_processors import SetMemory
 

@@ -1,10 +1,10 @@
 """The Add disk dialog. `gui/jobs` describes the life that it shares with the other jobs.
 
-form.py        the fields; entries.py turns their values into a request, and choices.py fills their lists
-job.py         the draft, what to forecast, and how far the disks are
+form.py        the fields; choices.py fills their lists, and lab/drafts turns their values into a draft
+job.py         what to forecast, and how far the disks are
 answer.py      the sentence at the top, for each phase
 graphs.py      space, slots (slot_cards.py) and the real-time graphs
 steps.py       what takes the form's place once the job is sent
 dialog.py      puts them together
-several_*.py   the form, the draft, the answer and the dialog for one equal disk on each of several VMs
+several_*.py   the form, the rows, the answer and the dialog for one equal disk on each of several VMs
 """

@@ -22,7 +22,6 @@ from hvgui.gui.features.storage.disks.add_disk.graphs import space_change
 from hvgui.gui.features.storage.disks.add_disk.guest_card import has_kept_running
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.several_answer import answer_for_several
-from hvgui.gui.features.storage.disks.add_disk.several_draft import SeveralDisksDraft
 from hvgui.gui.features.storage.disks.disk_traffic import drive_letters
 from hvgui.gui.jobs.answers.figures import (
     mark_if_speed_is_assumed,
@@ -43,6 +42,7 @@ from hvgui.gui.jobs.real_writing.answer import describe_writing
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.drafts.equal_disks import SeveralDisksDraft
 from hvgui.requests.checks.storage.volume_choice import volume_option
 
 

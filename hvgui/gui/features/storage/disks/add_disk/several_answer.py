@@ -11,11 +11,11 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
-from hvgui.gui.features.storage.disks.add_disk.several_draft import SeveralDisksDraft
 from hvgui.gui.jobs.answers.figures import mark_if_speed_is_assumed, time_figures
 from hvgui.gui.jobs.answers.sentences import forecast_seconds, refusal_answer, unfinished_answer, without_duration
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.drafts.equal_disks import SeveralDisksDraft
 from hvgui.lab.forecasts.answers.left_out import left_out_warnings
 from hvgui.requests.checks.storage.volume_choice import volume_option
 from hvgui.requests.core.problems import Problem, blockers

@@ -14,14 +14,8 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of
 from hvgui.gui.features.storage.disks.add_disk.graphs import list_views, words_of
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
-from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisksFix, SeveralDisksDraft
 from hvgui.gui.features.storage.disks.add_disk.several_form import SeveralVmsForm
-from hvgui.gui.features.storage.disks.add_disk.several_rows import (
-    disk_columns,
-    disk_row,
-    list_volumes,
-    volume_with_room,
-)
+from hvgui.gui.features.storage.disks.add_disk.several_rows import disk_columns, disk_row, list_volumes
 from hvgui.gui.features.storage.disks.disk_traffic import DiskTraffic
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.jobs.afterward.titles import JobSides
@@ -37,6 +31,7 @@ from hvgui.gui.jobs.vm_table.stage import TableStage
 from hvgui.gui.jobs.vm_table.table import VmTable
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.graph_dialog import WIDTH_FOR_CARDS
+from hvgui.lab.drafts.equal_disks import EqualDisksFix, SeveralDisksDraft, volume_with_room
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfSpace

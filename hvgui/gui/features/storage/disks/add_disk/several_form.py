@@ -4,17 +4,17 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.add_disk.form import DISK_KINDS
-from hvgui.gui.features.storage.disks.add_disk.several_draft import EqualDisks, SeveralDisksDraft, draft_for_several
 from hvgui.gui.jobs.vm_table.steering import Steering
 from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.model.labels.jobs import solve_first
-from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import check_box, choice, quantity, sentence
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.lab.drafts.draft import solve_first
+from hvgui.lab.drafts.equal_disks import EqualDisks, SeveralDisksDraft, draft_for_several
 from hvgui.requests.checks.disks.added_disk_warnings import can_replicate_new_disks
 from hvgui.requests.storage.guest_disks import guest_problems
 

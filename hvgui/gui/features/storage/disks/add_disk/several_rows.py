@@ -8,14 +8,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.features.storage.disks.add_disk.several_draft import SeveralDisksDraft
 from hvgui.gui.jobs.vm_table.places import place_targets
 from hvgui.gui.jobs.vm_table.rows import Cell, Column, TargetOption, VmRow
 from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.equal_disks import SeveralDisksDraft
 from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.checks.storage.volume_choice import volume_options
-from hvgui.requests.core.lack_of_room import LackOfSpace
-from hvgui.requests.placing.volumes import left_to_spare, place_to_spare, volumes_for_each
 
 
 def disk_columns() -> list[Column]:
@@ -48,13 +46,3 @@ def list_volumes(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId) -> Iterat
     needed_bytes = draft.choices.size_bytes if draft.choices.kind is DiskKind.FIXED else 0
     options = volume_options(cluster, needed_bytes, cluster.vms[vm].owner) if vm in cluster.vms else ()
     return place_targets(option for option in options if option.place.volume is not None)
-
-
-def volume_with_room(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId, lack: LackOfSpace) -> StoragePlace | None:
-    """Return a volume for a VM that lacks space. It keeps its margin, also with the disks of the other rows."""
-    spare = left_to_spare(cluster, {}, {})
-    for disk in draft.added.created:
-        if (place := StoragePlace.of(cluster, disk)) in spare:
-            spare[place] -= disk.file_bytes
-    node = cluster.vms[vm].owner
-    return place_to_spare(dict.fromkeys(volumes_for_each(cluster, [node])[node], lack.needed_bytes), spare)

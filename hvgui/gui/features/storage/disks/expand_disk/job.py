@@ -20,7 +20,6 @@ from hvgui.gui.features.storage.disks.disk_traffic import (
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.jobs.answers.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.backends.backend import OnRealCluster
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.graphs.course import JobWords
 from hvgui.gui.jobs.graphs.load_views import writing_views
 from hvgui.gui.jobs.graphs.views import GraphView, space_views, writes_anything
@@ -31,6 +30,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep
+from hvgui.lab.drafts.draft import Draft
 from hvgui.lab.messages.frames import Frame
 from hvgui.requests.storage.expand_disk import ExpandDisk, last_volume
 

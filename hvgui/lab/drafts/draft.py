@@ -11,9 +11,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.gui.model.labels.jobs import solve_first
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.copy_powershell import Copyable
 from hvgui.lab.forecasts.answers.finding_remarks import faults_among
 from hvgui.lab.forecasts.answers.left_out import RefusedPart
 from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
@@ -21,7 +18,7 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfRoom, LackOfSpace
 from hvgui.requests.core.problems import Problem, blockers, is_refused, is_unknown, why_not_simulated
 from hvgui.requests.core.request import Request, vm_name
-from hvgui.requests.core.request_in_lab import requests_in_lab
+from hvgui.requests.core.request_in_lab import Copyable, requests_in_lab
 from hvgui.requests.findings.unknowns import (
     not_checked,
 )
@@ -131,8 +128,9 @@ class Draft:
         if unread is None:
             return self.obstacle
         if (vm := unread.named_vm) is not None:
-            return tr("The lab can't simulate this until {vm} is read.", vm=vm_name(cluster, vm))
-        return tr("The lab can't simulate this until the cluster is read again.")
+            return f"The lab can't simulate this until {vm_name(cluster, vm)} is read."
+        whole = "host" if cluster.is_standalone else "cluster"
+        return f"The lab can't simulate this until the {whole} is read again."
 
     def for_all_requests(self, refusal: Problem) -> Problem:
         """Return the refusal of one request with the figures of the whole draft, if the form knows those."""
@@ -158,7 +156,7 @@ class Draft:
         detail = checked_detail(conditions)
         if len(self.checks) <= _MAX_LISTED_CHECKS:
             return detail
-        limit = tr("All VMs were checked, but this list only covers {count} of them.", count=_MAX_LISTED_CHECKS)
+        limit = f"All VMs were checked, but this list only covers {_MAX_LISTED_CHECKS} of them."
         return replace(detail, lines=(limit, *detail.lines))
 
     def not_checked(self, cluster: Cluster) -> tuple[str, ...]:
@@ -217,3 +215,13 @@ def _has_its_objects(cluster: Cluster, request: Request) -> bool:
     """An earlier request of the draft may only create them, or they were removed a moment ago."""
     vm = request.named_vm
     return (vm is None or vm in cluster.vms) and all(node in cluster.nodes for node in request.named_nodes)
+
+
+def select_a_vm() -> str:
+    """Return why the main button is disabled while all rows of several VMs are cleared."""
+    return "Select at least one VM."
+
+
+def solve_first() -> str:
+    """Return the reason for disabling the main button when the answer already explains the problem."""
+    return "Fix the problem above first."

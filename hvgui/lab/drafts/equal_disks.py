@@ -15,12 +15,10 @@ from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, put_used_bytes, room_limit
 from hvgui.cluster.rules.vms.guests import with_added_disks
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.storage.disks.add_disk.choices import ranked_places
-from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, proposed_name, request_for
-from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft
-from hvgui.gui.jobs.draft import Alternative, CheckedRequest, Ladder, ProblemsByItem
-from hvgui.gui.model.labels.jobs import select_a_vm, solve_first
-from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.disk_entries import DiskEntry, proposed_name, request_for
+from hvgui.lab.drafts.disk_places import ranked_places
+from hvgui.lab.drafts.draft import Alternative, CheckedRequest, Ladder, ProblemsByItem, select_a_vm, solve_first
+from hvgui.lab.drafts.new_disks import AddDiskDraft
 from hvgui.requests.checks.disks.added_disk_warnings import can_replicate_new_disks
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.checks.storage.volume_choice import other_volumes, volume_options
@@ -28,6 +26,7 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfRoom, LackOfSpace
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.placing.shortage import TargetRoom, shortage_text
+from hvgui.requests.placing.volumes import left_to_spare, place_to_spare, volumes_for_each
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.guest_disks import guest_problems
 
@@ -110,20 +109,20 @@ class SeveralDisksDraft(AddDiskDraft):
         if self.choices.kind is DiskKind.FIXED:
             for option in other_volumes(volume_options(cluster, needed_bytes), self.choices.place)[:1]:
                 elsewhere = self.choices.all_on(option.place)
-                yield EqualDisksFix(tr("Use {volume}", volume=option.name), choices=elsewhere)
+                yield EqualDisksFix(f"Use {option.name}", choices=elsewhere)
             dynamic = dataclasses.replace(self.choices, kind=DiskKind.DYNAMIC)
-            yield EqualDisksFix(tr("Use dynamically expanding disks"), choices=dynamic)
+            yield EqualDisksFix("Use dynamically expanding disks", choices=dynamic)
 
     def alternatives(self, cluster: Cluster) -> Iterator[Alternative | None]:
         if self.choices.kind is DiskKind.FIXED:
             dynamic = dataclasses.replace(self.choices, kind=DiskKind.DYNAMIC)
-            yield self._with(cluster, tr("Use dynamically expanding disks"), dynamic)
+            yield self._with(cluster, "Use dynamically expanding disks", dynamic)
 
     def cures(self, cluster: Cluster, question: StandingQuestion) -> Iterator[Ladder | None]:
         del question  # Only the place of a disk changes any of the answers.
         for option in other_volumes(volume_options(cluster, self.added.writing_bytes), self.choices.place):
             elsewhere = self.choices.all_on(option.place)
-            alternative = self._with(cluster, tr("Use {volume}", volume=option.name), elsewhere)
+            alternative = self._with(cluster, f"Use {option.name}", elsewhere)
             yield None if alternative is None else [alternative]
 
     def _with(self, cluster: Cluster, label: str, choices: EqualDisks) -> Alternative | None:
@@ -199,3 +198,13 @@ def _own_place(cluster: Cluster, vm: VirtualMachine, entry: DiskEntry) -> Storag
         if disk.kind is not DiskKind.PHYSICAL:
             return StoragePlace.chosen_for(disk)
     return ranked_places(cluster, vm, entry.needed_bytes)[0].place
+
+
+def volume_with_room(cluster: Cluster, draft: SeveralDisksDraft, vm: VmId, lack: LackOfSpace) -> StoragePlace | None:
+    """Return a volume for a VM that lacks space. It keeps its margin, also with the disks of the other rows."""
+    spare = left_to_spare(cluster, {}, {})
+    for disk in draft.added.created:
+        if (place := StoragePlace.of(cluster, disk)) in spare:
+            spare[place] -= disk.file_bytes
+    node = cluster.vms[vm].owner
+    return place_to_spare(dict.fromkeys(volumes_for_each(cluster, [node])[node], lack.needed_bytes), spare)

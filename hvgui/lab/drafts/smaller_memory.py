@@ -6,8 +6,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB, format_bytes
-from hvgui.gui.jobs.draft import Alternative, Ladder
-from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import Alternative, Ladder
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
@@ -24,14 +23,14 @@ def smaller_changes(present: MemorySettings, request: SetMemory) -> Iterator[Lad
 
     if not settings.dynamic:
         sizes = _round_values_between(present.startup_bytes, settings.startup_bytes, GIB)
-        yield [instead(tr("Use {size}", size=format_bytes(size)), startup_bytes=size) for size in sizes]
+        yield [instead(f"Use {format_bytes(size)}", startup_bytes=size) for size in sizes]
         return
     shares = _round_values_between(present.buffer_percent, settings.buffer_percent, _BUFFER_STEP_PERCENT)
-    yield [instead(tr("Use a buffer of {share} %", share=share), buffer_percent=share) for share in shares]
+    yield [instead(f"Use a buffer of {share} %", buffer_percent=share) for share in shares]
     sizes = _round_values_between(present.least_bytes, settings.least_bytes, GIB)
-    yield [instead(tr("Use a minimum of {size}", size=format_bytes(size)), minimum_bytes=size) for size in sizes]
+    yield [instead(f"Use a minimum of {format_bytes(size)}", minimum_bytes=size) for size in sizes]
     sizes = _round_values_between(max(present.most_bytes, settings.startup_bytes), settings.most_bytes, GIB)
-    yield [instead(tr("Use a maximum of {size}", size=format_bytes(size)), maximum_bytes=size) for size in sizes]
+    yield [instead(f"Use a maximum of {format_bytes(size)}", maximum_bytes=size) for size in sizes]
 
 
 def _round_values_between(low: int, high: int, step: int) -> range:

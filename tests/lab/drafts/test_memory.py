@@ -5,8 +5,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.vms.memory.draft import check_changes, draft_of
-from hvgui.gui.features.vms.memory.edits import MemoryEdits
+from hvgui.lab.drafts.memory import check_changes, draft_of
+from hvgui.lab.drafts.memory_edits import MemoryEdits
 from hvgui.requests.core.problems import blockers
 from tests.harness.engine.engine_world import guest
 from tests.harness.engine.memory_labs import memory_record

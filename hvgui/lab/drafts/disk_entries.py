@@ -18,8 +18,7 @@ from hvgui.cluster.rules.vms.guests import bus_order, is_blank
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.cluster.values.windows_paths import file_name_of
-from hvgui.gui.features.storage.disks.add_disk.choices import free_slots, taken_slots
-from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.disk_places import free_slots, taken_slots
 from hvgui.requests.checks.disks.disk_plan import (
     MAX_NAME_DIGITS,
     DiskToAdd,
@@ -130,12 +129,12 @@ class DiskEntry(msgspec.Struct, frozen=True):
         if self.source is DiskSource.WHOLE_LUN and self.lun in cluster.luns:
             return cluster.luns[self.lun].name
         if not self.is_new or not self.name:
-            return tr(self.source.value)
+            return self.source.value
         parts = [self.name]
         if self.has_size:
             parts.append(format_bytes(self.size_bytes))
         if self.count > 1:
-            parts.append(tr("{count} disks", count=self.count))
+            parts.append(f"{self.count} disks")
         return ", ".join(parts)
 
 
@@ -165,11 +164,11 @@ def request_for(cluster: Cluster, vm: VirtualMachine, entries: Sequence[DiskEntr
 def _disks_of(cluster: Cluster, vm: VirtualMachine, entry: DiskEntry) -> list[DiskToAdd]:
     if entry.source is DiskSource.EXISTING:
         if entry.file is None:
-            raise ValueError(tr("all known disk files are attached to a VM. Select a new disk instead"))
+            raise ValueError("all known disk files are attached to a VM. Select a new disk instead")
         return [ExistingDisk(entry.file, entry.slot, entry.is_shared)]
     if entry.source is DiskSource.WHOLE_LUN:
         if entry.lun is None:
-            raise ValueError(tr("no LUN is available. Create one under Storage"))
+            raise ValueError("no LUN is available. Create one under Storage")
         return [PassThroughDisk(entry.lun, entry.slot)]
     disk = _new_disk(cluster, vm, entry)
     slots = _slots_from(cluster, vm, entry.slot)
@@ -185,7 +184,7 @@ def _new_disk(cluster: Cluster, vm: VirtualMachine, entry: DiskEntry) -> NewDisk
         disk = replace(disk, folder=folder_on_drive(cluster, drive, vm))
     if entry.has_parent:
         if not entry.parent:
-            raise ValueError(tr("a differencing disk needs a parent that no VM writes to. Select another type"))
+            raise ValueError("a differencing disk needs a parent that no VM writes to. Select another type")
         return replace(disk, parent=entry.parent)
     is_vhd_set = entry.is_shared and is_2016(cluster)
     return replace(disk, size_bytes=entry.size_bytes, shared=entry.is_shared, vhd_set=is_vhd_set)

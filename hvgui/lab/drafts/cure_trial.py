@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
-from hvgui.gui.jobs.draft import Draft, ProblemsByItem
+from hvgui.lab.drafts.draft import Draft, ProblemsByItem
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request

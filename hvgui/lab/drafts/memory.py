@@ -12,13 +12,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.afterward import StandingQuestion
 from hvgui.cluster.rules.vms.peak_demand import forget_past_demand
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_compared_bytes
-from hvgui.gui.features.vms.memory.edits import MemoryEdits
-from hvgui.gui.features.vms.memory.smaller_changes import smaller_changes
-from hvgui.gui.jobs.draft import CheckedRequest, Draft, Ladder, ProblemsByItem
-from hvgui.gui.model.labels.jobs import solve_first
-from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.translate import tr
+from hvgui.lab.drafts.draft import CheckedRequest, Draft, Ladder, ProblemsByItem, solve_first
+from hvgui.lab.drafts.memory_edits import MemoryEdits
+from hvgui.lab.drafts.smaller_memory import smaller_changes
 from hvgui.requests.checks.memory.memory_checks import is_resized_while_running
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfMemory
@@ -76,9 +74,7 @@ class MemoryDraft(Draft):
         needed_bytes = sum(lack.needed_bytes for lack in lacks)
         free_bytes = min(lack.free_bytes for lack in lacks)
         free, needed = format_compared_bytes(max(0, free_bytes), needed_bytes)
-        text = tr(
-            "{count} VMs need {needed} more, and it has {free} for them.", count=len(lacks), needed=needed, free=free
-        )
+        text = f"{len(lacks)} VMs need {needed} more, and it has {free} for them."
         return replace(refusal, message=text, needed_bytes=needed_bytes, free_bytes=free_bytes)
 
     def check_again(self, cluster: Cluster, fix: Fix | None) -> ProblemsByItem | None:

@@ -8,17 +8,29 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import RecordFact
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.afterward import StandingQuestion
-from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.knowledge.assumed_figures import made_up_bytes
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.jobs.draft import Alternative, Draft, Ladder
-from hvgui.gui.style.translate import tr
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_bytes
+from hvgui.lab.drafts.draft import (
+    Alternative,
+    Draft,
+    Ladder,
+)
 from hvgui.requests.checks.storage.volume_choice import VolumeOption, other_volumes
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfRoom, LackOfSpace
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.moved_parts import VmPart
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.migration.volume_evacuation import stored_bytes
 
 
 class MoveRow(NamedTuple):
@@ -62,7 +74,7 @@ class MoveStorageDraft(Draft):
 
     def _use(self, option: VolumeOption) -> Alternative:
         others = tuple(replace(move, volume=option.place.volume, lun=None, folder="") for move in self._moves)
-        return Alternative(Fix(tr("Use {volume}", volume=option.name), instead=others[0]), others)
+        return Alternative(Fix(f"Use {option.name}", instead=others[0]), others)
 
     def cures(self, cluster: Cluster, question: StandingQuestion) -> Iterator[Ladder | None]:
         del cluster, question  # Only the place of the files changes any of the answers.
@@ -80,7 +92,7 @@ class MoveStorageDraft(Draft):
             return super().fix_for(cluster, code)
         lacks_space = any(problem.code == code and isinstance(problem, LackOfSpace) for problem in self.problems)
         if lacks_space and self.is_best_for_each_better:
-            return BestForEachFix(tr("Use the best volume for each"))
+            return BestForEachFix("Use the best volume for each")
         return None
 
     def ways_to_fit(self, cluster: Cluster, lack: LackOfRoom) -> Iterator[Fix]:
@@ -91,3 +103,20 @@ class MoveStorageDraft(Draft):
             due = (move for move in moves if isinstance(move, MoveStorage))
             if not any(move.refusals(cluster) for move in due if not move.is_in_place(cluster, cluster.vms[move.vm])):
                 yield fix
+
+
+_MAX_PLACES = 2
+
+
+def size_text(cluster: Cluster, vm: VirtualMachine, size_bytes: int) -> str:
+    """Return the size of a VM's files for its row."""
+    if not size_bytes and source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess:
+        return "Not read"
+    return marked(format_bytes(size_bytes), made_up_bytes(cluster, vm) > 0)
+
+
+def row_of_whole_vm(cluster: Cluster, vm: VirtualMachine) -> MoveRow:
+    """Return the row of a VM that moves with all its files, as it is while it stays."""
+    places = list_names([place.name_in_sentence(cluster) for place in places_of(cluster, vm.disks)], _MAX_PLACES)
+    reason = f"Stays on {places}" if places else "Stays where it is"
+    return MoveRow(vm_label(cluster, vm), size_text(cluster, vm, stored_bytes(cluster, vm)), reason=reason)
