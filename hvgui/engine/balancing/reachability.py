@@ -24,8 +24,9 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.engine.balancing.score import Mask
 from hvgui.requests.checks.migration.host_needs import meets_needs, needs_key
 from hvgui.requests.checks.migration.host_rules import affinity_conflict, has_gpus_for
-from hvgui.requests.checks.migration.migration_checks import own_luns, processor_problems
+from hvgui.requests.checks.migration.migration_checks import own_luns
 from hvgui.requests.checks.migration.migration_networks import network_order
+from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.core.problems import blockers
 
 _Home = tuple[str, int]

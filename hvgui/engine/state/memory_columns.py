@@ -10,7 +10,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import UNKNOWN_SECOND, MemorySurplus, VirtualMachine
+from hvgui.cluster.records.vms import UNKNOWN_SECOND, MemorySurplus, VirtualMachine, VmState
 from hvgui.cluster.rules.vms.dynamic_memory import keeps_its_size, takes_part
 from hvgui.cluster.rules.vms.memory_surplus import balloon_wait_seconds
 from hvgui.engine.physics import balloon
@@ -35,6 +35,8 @@ class MemoryColumns(VmColumns):
     """Whether each guest's memory can change now. It can't while the VM is off or migrating, or without a balloon."""
     keeps_size: Mask
     """Whether each guest runs with memory that never grows, so that a higher demand lasts."""
+    is_down: Mask
+    """Whether each guest shuts down or boots. It has memory then, but its applications don't run."""
     moving: Mask
     """Whether each guest's memory is on the way to its target."""
     visible: Column
@@ -59,6 +61,7 @@ class MemoryColumns(VmColumns):
         "weight": 1.0,
         "can_change": False,
         "keeps_size": False,
+        "is_down": False,
         "moving": False,
         "visible": 0.0,
         "settling": True,
@@ -120,8 +123,9 @@ class MemoryColumns(VmColumns):
         return bool(np.count_nonzero(self.can_change))
 
     def reported_demand(self, demand: Column, assigned: Column) -> Column:
-        """Return the demand that graphs show. A guest that boots, migrates or lacks its driver asks for no more."""
-        return np.where(self.can_change | self.keeps_size, demand, np.minimum(demand, assigned))
+        """Return the demand that graphs show. A guest that migrates or lacks its driver asks for no more."""
+        reported = np.where(self.can_change | self.keeps_size, demand, np.minimum(demand, assigned))
+        return np.where(self.is_down, 0.0, reported)
 
     # The balloon's wait
 
@@ -175,6 +179,7 @@ class MemoryColumns(VmColumns):
     def update_state(self, cluster: Cluster, vm: VirtualMachine, *, stands_still: bool) -> None:
         """Read only how much memory a VM has, and whether that can change."""
         self.keeps_size[vm.id] = keeps_its_size(vm)
+        self.is_down[vm.id] = vm.is_booting or vm.state is VmState.STOPPING
         can_change = vm.memory.settings.dynamic and not stands_still and takes_part(cluster, vm)
         self._set_state(vm, can_change=can_change)
 

@@ -115,3 +115,17 @@ def test_form_says_when_a_change_applies_and_keeps_its_controls_in_place(qtbot, 
 
     dialog.form.startup.value = 2 * GIB
     qtbot.waitUntil(lambda: note.text().endswith("requires a restart."))
+
+
+def test_restart_that_fills_the_node_says_so_and_keeps_its_figures(qtbot, furnished):
+    """The guest demands 3 GB. With a buffer of 200 %, it wants more than the node has."""
+    (guest, _) = build_guests(LoadCurve(level=3), maximum_mib=16 * 1024)
+    dialog = opened(qtbot, furnished, [guest], 8)
+    dialog.form.startup.value = 2 * GIB
+    dialog.form.buffer.value = 200
+    qtbot.waitUntil(lambda: dialog.answer.brief.sentence.startswith("VM00 will restart and fill "))
+    assert len(dialog.banner.figure_row.figures) == 3
+    start_seconds, end_seconds = dialog.job.outlook.restart_span(guest)
+    times, demand = dialog.graphs.chart.curve("Demand").forecast
+    assert set(demand[(times > start_seconds + 1) & (times < end_seconds - 1)]) == {0}
+    assert demand[-1] > 0

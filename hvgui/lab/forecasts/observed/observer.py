@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import answers_of_state
 from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.afterward import (
     AfterwardAnswer,
     FindingAnswer,
@@ -120,9 +121,9 @@ class Observer:
                 yield answer_on_finding(self._after, now[key], predecessor)
 
     def _find_after_growth(self, later: World, told: Iterable[AfterwardAnswer]) -> Iterator[FindingAnswer]:
-        """A start ends at about the startup memory. A guest only takes what it demands after that."""
-        was_running = {vm for vm in self._own_vms if vm in self._before.vms and self._before.vms[vm].is_running}
-        started = (self._after.vms[vm] for vm in self._own_vms - was_running if vm in later.cluster.vms)
+        """A start ends at about the startup memory, also in a restart. A guest only takes what it demands later."""
+        own_vms = (self._after.vms[vm] for vm in self._own_vms if vm in later.cluster.vms)
+        started = filter(self._has_started, own_vms)
         if not any(later.cluster.vms[vm.id].assigned_bytes > vm.assigned_bytes for vm in started):
             return
         told_keys = {answer.finding_key for answer in told if isinstance(answer, FindingAnswer)}
@@ -130,6 +131,10 @@ class Observer:
         suspects = [finding for finding in now.values() if is_warning(finding) and finding.key not in told_keys]
         for key, predecessor in self._find_caused(suspects, now, later.now_ns).items():
             yield answer_on_finding(later.cluster, now[key], predecessor)
+
+    def _has_started(self, vm: VirtualMachine) -> bool:
+        earlier = self._before.vms.get(vm.id)
+        return earlier is None or not earlier.is_running or vm.is_booting or earlier.started_ns != vm.started_ns
 
     def _find_passing_findings(self, moment: FullMoment) -> Iterator[FindingAnswer]:
         """Redundancy that is only lost for the time of a job is no harm."""

@@ -54,7 +54,9 @@ from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
 _MAX_LISTED_PROBLEMS = 100
-_MAX_FIGURES = 3
+MAX_FIGURES = 3
+"""What a VM has and what it needs only make sense beside what its node has left."""
+_FIGURES_OF_VM = 2
 _SLOW_TO_TAKE_BACK = "On real Hyper-V, taking memory back can take minutes."
 """After a guest has refused, the host tries again every 300 s (linux-hyperv mailing list, 13 October 2020)."""
 _WAITS = "A node with memory to spare leaves a guest its surplus for about {wait}. That is an estimate."
@@ -219,8 +221,8 @@ def _with_all_remarks(outlook: MemoryOutlook, warnings: list[Remark]) -> _FullAn
     ):
         brief = replace(brief, figures=shortage_figures(shortage))
     elif brief.code == UNMET_DEMAND and not any(judgment.key == brief.lead.key for judgment in judgments.values()):
-        # The memory that is free now would seem to contradict it, and the sentence has the figures that matter.
-        brief = replace(brief, figures=())
+        # The memory that is free now would seem to contradict a warning about the node's peak.
+        brief = replace(brief, figures=figures[:_FIGURES_OF_VM])
     leader = find_worse_reason(lead.rating, reasons) or lead
     is_judgment = any(leader is judgment for judgment in (summary, *judgments.values()))
     leading_judgment = leader if is_judgment and isinstance(leader, MemoryRemark) else None
@@ -352,7 +354,7 @@ def _note_on_several(rating: Rating) -> str:
 
 def _while_active(job: MemoryJob) -> Brief:
     sizes = () if job.outlook.is_for_several else large_figures(job.outlook)  # The rows have those of several.
-    figures = (*time_figures(job), *sizes)[:_MAX_FIGURES]
+    figures = (*time_figures(job), *sizes)[:MAX_FIGURES]
     return brief_of(_progress_text(job), Rating.IN_PROGRESS, _mishaps(job), figures=figures)
 
 

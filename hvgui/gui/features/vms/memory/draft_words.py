@@ -43,12 +43,12 @@ def draft_words(job: MemoryJob) -> Brief:
     reasons = reasons_of(judge(*trial))
     shortages = list(_reword_shortages(outlook, reasons))
     if outlook.draft.restarted_vms:
-        words = _describe_restart(outlook, shortages)
+        words = _describe_restart(outlook, shortages, reasons)
     elif shortages:
         words = _led_by_shortage(outlook, shortages)
     else:
         words = _describe_change(outlook, reasons)
-    words = replace(words, figures=_list_figures(outlook, shortages, reasons))
+    words = replace(words, figures=_list_figures(outlook, shortages))
     words = with_explanations(words, [slow_balloon_note(outlook)])
     return replace(words, details=(*words.details, more_figures(outlook)))
 
@@ -94,7 +94,7 @@ def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief
     """Promise enough memory only if nothing says otherwise: a minute's forecast doesn't know the week."""
     vm = outlook.judged_vms[0]
     described = sum_up(outlook, _describe_each(outlook))
-    is_denied = _is_node_short(outlook, reasons)
+    is_denied = bool(_list_short_nodes(outlook, reasons))
     notes = notes_on_maximum(outlook)
     leads = described.rating is Rating.GOOD or (described.rating is NEUTRAL and not outlook.is_for_several)
     if leads and isinstance(described, MemoryRemark) and not is_denied:
@@ -119,9 +119,12 @@ def _describe_change(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> Brief
     return with_explanations(words, explanations)
 
 
-def _is_node_short(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> bool:
-    margins = {MarginKey(StandingQuestion.MEMORY, vm.owner) for vm in outlook.judged_vms}
-    return any(reason.margin is not None and any(map(reason.margin.covers, margins)) for reason in reasons)
+def _list_short_nodes(outlook: MemoryOutlook, reasons: Sequence[Remark]) -> list[str]:
+    """Return the names of the VMs' nodes whose memory the judge warns of."""
+    warned = [reason.margin for reason in reasons if reason.margin is not None]
+    own = {vm.owner: MarginKey(StandingQuestion.MEMORY, vm.owner) for vm in outlook.judged_vms}
+    short = (node for node, margin in own.items() if any(warning.covers(margin) for warning in warned))
+    return [outlook.cluster.nodes[node].name for node in short]
 
 
 def _describe_scope(outlook: MemoryOutlook) -> str:
@@ -135,13 +138,15 @@ def _describe_other_job(outlook: MemoryOutlook) -> str:
     return running_job_text(jobs_of(outlook.bridge, outlook.shown_vm.id))
 
 
-def _describe_restart(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) -> Brief:
+def _describe_restart(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark], reasons: Sequence[Remark]) -> Brief:
     """The interruption is certain, so it comes before any shortage."""
     vms = [outlook.cluster.vms[vm] for vm in outlook.draft.restarted_vms if vm in outlook.cluster.vms]
     headline = tr("{vms} will restart", vms=few_names([vm.name for vm in vms]))
     restarted = {vm.name for vm in vms}
     if too_small := [name for name in _list_too_small(shortages) if name in restarted]:
         headline = tr("{vms} will restart with too little memory", vms=_worst_and_others(too_small))
+    elif nodes := _list_short_nodes(outlook, reasons):
+        headline = tr("{restart} and fill {nodes}", restart=headline, nodes=_worst_and_others(nodes))
     effect = _describe_downtime(outlook, vms[0]) if len(vms) == 1 else _describe_turns(outlook, vms)
     words = Brief(headline, Rating.GOOD, (*shortages, *notes_on_maximum(outlook)), outcome=effect, code=INTERRUPTS)
     described = sum_up(outlook, _describe_each(outlook))
@@ -173,13 +178,9 @@ def _describe_turns(outlook: MemoryOutlook, vms: Sequence[VirtualMachine]) -> st
     return tr(template, time=time)
 
 
-def _list_figures(
-    outlook: MemoryOutlook, shortages: Sequence[MemoryRemark], reasons: Sequence[Remark]
-) -> tuple[Figure, ...]:
+def _list_figures(outlook: MemoryOutlook, shortages: Sequence[MemoryRemark]) -> tuple[Figure, ...]:
     if outlook.is_for_several:
         return tuple(large_figures(outlook))
     if shortages and shortages[0].code == DEMAND_ABOVE_LIMIT and (shortage := next(find_shortages(outlook), None)):
         return shortage_figures(shortage)
-    if not shortages and _is_node_short(outlook, reasons):
-        return ()  # The memory that is free now would seem to contradict the warning.
     return tuple(large_figures(outlook))

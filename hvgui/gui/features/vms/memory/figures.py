@@ -20,6 +20,7 @@ from hvgui.cluster.rules.vms.memory_surplus import is_day_in_fast_motion
 from hvgui.cluster.rules.vms.peak_demand import DemandBasis
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
+from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_lasting_demand
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, DEMAND, MemoryOutlook, MemoryPath
 from hvgui.gui.features.vms.memory.selection import figures_of_selection
@@ -129,7 +130,7 @@ def _sizes_after_change(outlook: MemoryOutlook) -> _Sizes | None:
     if is_day_in_fast_motion(peak.curve):
         # Such a peak is over before the memory has reached its target.
         highest = highest._replace(label="at later peaks")
-    return _sizes_at_target(outlook, highest, settings) or _held_back(path)
+    return _sizes_at_target(outlook, highest, settings) or _at_node_limit(outlook, highest) or _held_back(path)
 
 
 def _sizes_at(path: MemoryPath, point: int, label: str) -> _Sizes:
@@ -143,6 +144,15 @@ def _sizes_at_target(outlook: MemoryOutlook, sizes: _Sizes, settings: MemorySett
     if not outlook.can_get(outlook.shown_vm, wanted_bytes):
         return None
     return sizes.with_assigned(wanted_bytes)
+
+
+def _at_node_limit(outlook: MemoryOutlook, sizes: _Sizes) -> _Sizes | None:
+    """Return the sizes once the shown VM has filled its node. None: others may give way, or its file stops it."""
+    vm = outlook.shown_vm
+    limit_bytes = sizes.assigned_bytes + sizes.free_bytes
+    if rivals_of(outlook.cluster, vm) or not outlook.can_get(vm, (1.0 - NOTICEABLE_SHARE) * limit_bytes):
+        return None
+    return sizes.with_assigned(limit_bytes)._replace(label="at most")
 
 
 def _held_back(path: MemoryPath) -> _Sizes:
