@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QDialog, QLineEdit, QListView
@@ -11,15 +12,19 @@ from shiboken6 import isValid
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import DriveState
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.lazy_dialogs import finish_assemblies
+from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.palette_model import Entry
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.pool import FailDrive
+from tests.harness.clusters.small_cluster import small_record
 from tests.harness.engine.pool_labs import pool_record
-from tests.harness.window.user_actions import select_object
+from tests.harness.window.user_actions import select_object, visible_widget
 
 
 def _run_on_first_object(app: Application, entry: Entry) -> list[str]:
@@ -66,3 +71,31 @@ def test_every_command_runs_on_an_object_from_the_palette(
     titles = {entry.command.id: _run_on_first_object(app, entry) for entry in asking}
     assert not app.errors.traces
     assert titles["drive.replace"][0].startswith("Replace drive")
+
+
+@pytest.mark.quick_cases("move {vm} disks*")
+@pytest.mark.parametrize(
+    "phrase",
+    [
+        "move {vm} disks to volume2",
+        "move storage {vm} to volume2",
+        "add disk to {vm} on volume2",
+        "clone {vm} to volume2",
+    ],
+)
+def test_typed_volume_reaches_the_dialog(qtbot, furnished, phrase):
+    record = small_record(profile=PROFILES["2019"])
+    luns = [replace(record.luns[0], id=8 + number, name=f"LUN {number}") for number in (1, 2)]
+    volumes = [replace(record.volumes[0], id=n + 1, name=f"Volume{n + 2}", lun=lun.id) for n, lun in enumerate(luns)]
+    # Volume2 is fuller than Volume3, so nothing would propose it.
+    volumes[0] = replace(volumes[0], used_bytes=volumes[0].size_bytes // 2)
+    app = furnished(replace(record, luns=(*record.luns, *luns), volumes=(*record.volumes, *volumes)))
+    palette = CommandPalette(app.window.registry, app.window)
+    palette.open_over(app.window)
+    line = palette.findChild(QLineEdit)
+    line.setText(phrase.format(vm=record.vms[0].name))
+    QTest.keyClick(line, Qt.Key.Key_Return)
+    job = visible_widget(app, JobDialog).job
+    qtbot.waitUntil(lambda: bool(job.draft.wanted))
+    (request,) = job.draft.wanted
+    assert (request.disks[0] if isinstance(request, AddDisks) else request).volume == 1

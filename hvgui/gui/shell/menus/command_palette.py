@@ -223,6 +223,8 @@ class CommandPalette(QFrame):
             registry.context.window.reveal(entry.ref)
         elif isinstance(entry, GuideLink):
             registry.context.window.read_guide(entry.topic, entry.words)
+        elif entry.destination is not None and entry.destination.kind is Kind.VOLUME:
+            registry.context.window.run_command(entry.command.id, refs=(*registry.context.refs, entry.destination))
         elif entry.destination is not None and not registry.context.is_standalone:
             kind = MIGRATION_KINDS[entry.key]
             registry.context.window.ask_migration(registry.context.vms(), kind, entry.destination.node)

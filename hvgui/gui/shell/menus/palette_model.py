@@ -104,6 +104,11 @@ _MIN_WORDS_TO_GUESS = 2
 _MAX_NAME_WORDS = 4
 _WEIGHT_OF_NAME = 2.0
 """A named object counts like a name of a command that was typed in full."""
+_DESTINATION_KINDS = {
+    **dict.fromkeys(MIGRATION_KINDS, Kind.NODE),
+    **dict.fromkeys(("vm.move-storage", "vm.add-disk", "file.import-vm"), Kind.VOLUME),
+}
+"""What the dialog of a command takes over besides its VM."""
 _PLACE_WORDS = {Kind.NODE: "migrate", Kind.VOLUME: "move volume"}
 """The words that are meant if a VM is followed by such an object."""
 _KINDS_WITH_OWN_NAMES = frozenset({Kind.VM, Kind.NODE, Kind.VOLUME, Kind.LUN, Kind.SAN})
@@ -131,7 +136,7 @@ class Entry:
     target: Ref | None = None
     """The object that was typed with the command, and takes the place of the selection."""
     destination: Ref | None = None
-    """The node that was typed with a migration."""
+    """The node that was typed with a migration, or the volume that was typed for a VM's files."""
     is_guess: bool = False
     """Whether the entry only matches some of the typed words. One of the others may be a name, or a `not`."""
 
@@ -144,6 +149,11 @@ class Entry:
     def opens_dialog(self) -> bool:
         """Whether nothing happens until the user has confirmed it there."""
         return self.choice is None and (self.page is not None or "..." in self.command.title)
+
+    def to_destination(self, name: str, ref: Ref) -> Entry:
+        """Return the entry with the node or the volume that was typed with it."""
+        template = "{command} on {place}" if self.key == "vm.add-disk" else "{command} to {place}"
+        return replace(self, title=tr(template, command=self.title, place=name), destination=ref)
 
     def on_object(self, name: str, ref: Ref) -> Entry:
         """Return the entry for an object that takes the place of the selection."""
@@ -322,13 +332,16 @@ class PaletteModel(QAbstractListModel):
         return replace(entry, reason=self.why_unavailable(entry, entry.target))
 
     def _with_destination(self, entry: Entry, wanted: str, objects: Sequence[tuple[str, Ref]]) -> Entry:
-        """Return a migration with the node that follows `to`."""
-        if entry.key not in MIGRATION_KINDS or entry.target is None:
+        """Return a migration with the node that follows `to`, or a job on files with the volume that is named."""
+        if entry.target is None:
             return entry
         _, destination = split_destination(wanted)
         for name, ref in objects:
-            if ref.kind is Kind.NODE and name.casefold() in destination.split():
-                return replace(entry, title=tr("{command} to {node}", command=entry.title, node=name), destination=ref)
+            # Any other node that is named may be the one that the VM is on.
+            is_meant = ref.kind is not Kind.NODE or name.casefold() in destination.split()
+            is_source = f"from {name.casefold()}" in wanted.casefold()
+            if ref.kind is _DESTINATION_KINDS.get(entry.key) and is_meant and not is_source:
+                return entry.to_destination(name, ref)
         return entry
 
     def _matches(self, wanted: str) -> list[Ranked]:
@@ -347,7 +360,10 @@ class PaletteModel(QAbstractListModel):
         """Find commands that were typed with their object, such as `migrate sql01`."""
         if self._view is None or self.why_unavailable is None:
             return []
-        found = [*self._commands_on_objects(wanted, completes_names=completes_names), *self._migrations_to(wanted)]
+        found = [
+            *self._commands_on_objects(wanted, completes_names=completes_names),
+            *self._orders_with_destination(wanted),
+        ]
         best: dict[str, tuple[tuple[float, ...], Entry]] = {}
         for rank, entry in sorted(found, key=itemgetter(0)):
             best.setdefault(entry.title, (rank, entry))
@@ -381,21 +397,20 @@ class PaletteModel(QAbstractListModel):
                     if ref.kind in entry.kinds:
                         yield (is_completed, *rank), matched.on_object(name, ref)
 
-    def _migrations_to(self, wanted: str) -> Iterator[tuple[tuple[float, ...], Entry]]:
-        """Yield the migrations of a search that ends with `to` and a node, or the beginning of one."""
+    def _orders_with_destination(self, wanted: str) -> Iterator[tuple[tuple[float, ...], Entry]]:
+        """Yield the orders of a search that ends with `to` and a node or a volume, or the beginning of its name."""
         order, destination = split_destination(wanted)
         if order == wanted or self._finder is None or self._view is None:
             return
-        nodes = self._finder.of_kinds(frozenset({Kind.NODE}), destination)[:_MAX_ORDERS]
         for rank, entry in self._commands_on_objects(order, completes_names=False):
-            if entry.key not in MIGRATION_KINDS or entry.target is None:
+            kind = _DESTINATION_KINDS.get(entry.key)
+            if kind is None or entry.target is None or entry.target.kind is not Kind.VM:
                 continue
             vm = self._view.cluster.vms.get(entry.target.vm)
-            for name, node in nodes:
+            for name, place in self._finder.of_kinds(frozenset({kind}), destination)[:_MAX_ORDERS]:
                 # The VM's own node is only listed if it's named, and the dialog then says so.
-                if vm is not None and (node.node != vm.owner or name.casefold() == destination):
-                    title = tr("{command} to {node}", command=entry.title, node=name)
-                    yield rank, replace(entry, title=title, destination=node, found_as="")
+                if vm is not None and (place != node_ref(vm.owner) or name.casefold() == destination):
+                    yield rank, replace(entry.to_destination(name, place), found_as="")
 
     def _known_words(self) -> Vocabulary:
         if self._vocabulary is None:
