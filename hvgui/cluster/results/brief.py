@@ -89,6 +89,10 @@ class UnsimulatedFault(Remark, frozen=True, gc=False):
     """The warning on a fault of the real cluster that the lab doesn't simulate."""
 
 
+class GraveWarning(Remark, frozen=True, gc=False):
+    """A warning that makes its job red although no VM stops in the trial, because of what the job is for."""
+
+
 class Detail(msgspec.Struct, frozen=True):
     """One section of what the link Details shows below an answer."""
 

@@ -16,7 +16,8 @@ from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning, form_of
-from hvgui.requests.checks.migration.migration_checks import processor_problems, storage_problems
+from hvgui.requests.checks.migration.migration_checks import storage_problems
+from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.checks.nodes.drain_checks import bound_vms
 from hvgui.requests.checks.vms.start_checks import switch_problems
 from hvgui.requests.core.problems import blockers

@@ -143,6 +143,8 @@ def _read_node(table: Table, number: int, before: Node | None) -> Node:
     node = with_given_fields(
         table, node, "domain", "system_drive", "hardware_virtualisation", "site", "rack", "chassis"
     )
+    if table.has("domain"):
+        node = msgspec.structs.replace(node, is_in_workgroup=not node.domain)
     node = with_given_fields(table, node, "gpu_count", "gpu_name", "gpu_partitions", "may_vote")
     if re.fullmatch(r"[A-Za-z]:", node.system_drive) is None:
         raise table.error("'system_drive' must be a letter and a colon, such as \"C:\".", "system_drive")

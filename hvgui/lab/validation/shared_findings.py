@@ -1,12 +1,12 @@
 """Converts statements of the overview and findings of Health to findings of a validation, with the same wording."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from hvgui.cluster.results.assessment import Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidatedObject, ValidationFinding, Verdict
-from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, RULE_OF_STATE
 from hvgui.lab.validation.unknowns import Examined, examined
 from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.report import HealthFinding
@@ -85,3 +85,9 @@ def with_findings_of_health(
             if is_new:
                 added.append(shown)
     return [*added, *own]
+
+
+def findings_of_test(test_id: str, find_all: Callable[[], Iterable[HealthFinding]]) -> list[HealthFinding]:
+    """Return those of Health's findings whose entries name a test. They are only looked for if it has any."""
+    kinds = {kind for check in HEALTH_CHECKS if check.validate == test_id for kind in check.kinds}
+    return [finding for finding in find_all() if finding.kind in kinds] if kinds else []

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.network.spare_networks import (
     only_cluster_network,
 )
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.requests.checks.migration.migration_checks import is_bound_by_processors
+from hvgui.requests.checks.migration.processor_checks import is_bound_by_processors
 from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
 from hvgui.requests.core.problems import Problem, vm_names, warning
 

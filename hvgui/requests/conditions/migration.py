@@ -36,6 +36,11 @@ def _is_real_and_live(cluster: Cluster, request: Migration) -> bool:
     return is_imported(cluster) and isinstance(request, LiveMigrate)
 
 
+def _is_live_beside_known_domains(cluster: Cluster, request: Migration) -> bool:
+    is_stated = any(node.is_in_workgroup is not None for node in cluster.nodes.values())
+    return isinstance(request, LiveMigrate) and (is_imported(cluster) or is_stated)
+
+
 def _is_live_on_azure_local(cluster: Cluster, request: Migration) -> bool:
     return isinstance(request, LiveMigrate) and cluster.nodes[request.to].installation.system.startswith("Azure")
 
@@ -225,7 +230,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         Handling.WARNS,
         "Use quick migration.",
         codes=("workgroup",),
-        applies=_is_real_and_live,
+        applies=_is_live_beside_known_domains,
     ),
     Condition(
         "M20",

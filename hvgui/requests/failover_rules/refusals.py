@@ -6,7 +6,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import lacking_switches
 from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
@@ -15,7 +15,8 @@ from hvgui.cluster.rules.vms.dynamic_memory import promised_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.migration.host_needs import binding_files
 from hvgui.requests.checks.migration.host_rules import affinity_conflict, gpu_problems, rule_problems
-from hvgui.requests.checks.migration.migration_checks import neighbours, own_luns, processor_problems, storage_problems
+from hvgui.requests.checks.migration.migration_checks import neighbours, own_luns, storage_problems
+from hvgui.requests.checks.migration.processor_checks import saved_memory_problems
 from hvgui.requests.checks.vms.start_checks import dvd_problems, joint_reserve_problems, lacks_vcpus
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.reasons import NodeRefusal, RefusalCode
@@ -206,6 +207,6 @@ def _disk_or_state_refusal(cluster: Cluster, group: Sequence[VirtualMachine], no
         if cluster.vms_by_parent_path and changed_image(cluster, vm):
             return NodeRefusal(RefusalCode.NO_DISKS)
     for vm in group:
-        if vm.state is VmState.SAVED and blockers(processor_problems(cluster, vm, node)):
+        if blockers(saved_memory_problems(cluster, vm, node)):
             return NodeRefusal(RefusalCode.OTHER_PROCESSOR)
     return None

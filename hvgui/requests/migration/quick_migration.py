@@ -36,6 +36,7 @@ from hvgui.requests.checks.migration.migration_checks import (
     target_parameters,
 )
 from hvgui.requests.checks.migration.move_warnings import single_move_problems
+from hvgui.requests.checks.migration.processor_checks import saved_memory_problems
 from hvgui.requests.checks.read_faults import unknown_cause_warnings
 from hvgui.requests.checks.storage.space_checks import (
     unread_memory_file_warnings,
@@ -130,6 +131,7 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
             *_state_problems(cluster, vm),
             *move_target_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *(memory_problems(cluster, booted, self.to) if runs else ()),
+            *saved_memory_problems(cluster, vm, self.to),
             *_companion_save_problems(cluster, vm, is_saved_too=False),
             *storage_problems(cluster, vm, self.to),
             *(self._restart_problems(cluster, vm) if runs else ()),

@@ -375,7 +375,8 @@ def _without_date(answer: AfterwardAnswer, cluster: Cluster, place: StoragePlace
 def _with_long_runway(answer: AfterwardAnswer, name: str, runway: SpaceRunway, earlier_days: float) -> AfterwardAnswer:
     if not runway.knows_all_growth:
         sentence = "A second reading, a week or more later, shows it."
-        return replace(answer, short_text=f"The growth of {name} isn't known", sentence=sentence, after=None)
+        short_text = f"The growth of {name} isn't known"
+        return replace(answer, short_text=short_text, sentence=sentence, after=None, lacks_growth=True)
     time = "for years"
     if runway.days < FORESEEABLE_DAYS:
         time = runway_text(runway.days)

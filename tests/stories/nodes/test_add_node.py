@@ -249,8 +249,8 @@ def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, fu
     size = dialog.size()
     dialog.form.new_server["processor"].value = "epyc-7401"
     qtbot.waitUntil(lambda: dialog.form.report is not None)
-    qtbot.waitUntil(lambda: "Validation failed. " in dialog.answer.brief.text)
-    assert dialog.answer.brief.rating is Rating.WARNING
+    qtbot.waitUntil(lambda: "Validation would fail. " in dialog.answer.brief.text)
+    assert dialog.answer.brief.rating is Rating.BAD
     assert "different manufacturers" in dialog.answer.brief.sentence
     assert cut_texts(dialog) == []
     assert dialog.size() == size

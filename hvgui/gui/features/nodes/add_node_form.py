@@ -344,14 +344,14 @@ class AddNodeForm(JobForm):
         self.recheck()
 
     def _validation(self) -> tuple[tuple[Remark, ...], tuple[str, ...]]:
-        """Return the notes on the validation, and the lines behind its link. The trial warns of the same causes."""
+        """Return the notes on the validation, and the lines behind its link. The judge tells what newly fails."""
         if self.report is None:
             waiting = self._not_validated or tr("Validating the cluster with this server...")
             return ((Remark.note(waiting),) if self._server.adds else ()), ()
         failed = _first_findings(self.report, Verdict.FAILED)
         warned = _first_findings(self.report, Verdict.WARNING)
         newly_failed = _first_findings(self.report, Verdict.FAILED, self._old_failures)
-        notes = [tr("Validation failed. {finding}", finding=line) for line in newly_failed]
+        notes = []
         if failed and not newly_failed:
             notes.append(tr("Validation fails with or without this server. {finding}", finding=failed[0]))
         newly_warned = _first_findings(self.report, Verdict.WARNING, ignored_tests=self._old_warned_tests)
@@ -364,7 +364,9 @@ class AddNodeForm(JobForm):
             notes.append(tr("Validation is incomplete, because parts of the cluster weren't read."))
         elif self.report.counts[Verdict.NOT_CHECKED]:
             passed = tr("With this server, the cluster passes the tests that could be checked.")
-        remarks = tuple(Remark.note(note) for note in notes or (passed,))
+        if not notes and not failed:
+            notes.append(passed)
+        remarks = tuple(map(Remark.note, notes))
         return remarks, (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
 
 

@@ -2,22 +2,23 @@
 
 from collections.abc import Sequence
 
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import GraveWarning, Remark
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import LOSS_CODES
 from hvgui.cluster.values.names import plural
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of, caveats_of_many_moves
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
 from hvgui.requests.checks.nodes.silent_nodes import silent_node_doubts
-from hvgui.requests.core.problems import Problem, blockers, is_unknown
+from hvgui.requests.core.problems import FILLS_VOLUME, Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
+from hvgui.requests.vms.create_and_delete import NewVm
 
 WITHOUT_MEMORY = "without-memory"
 """The code of a warning that holds for every copy of a running VM, and so is only a note."""
@@ -69,7 +70,14 @@ def caveats_of_job(requests: Sequence[Request], problems: Sequence[Problem]) -> 
     if len(requests) > 1:
         # That the migrations of one job wait for each other is in its time.
         problems = _with_one_doubt_on_processors([problem for problem in problems if problem.code != "will-wait"])
-    return caveats_of(problems, (WITHOUT_MEMORY,))
+    return tuple(_with_gravity(requests, caveat) for caveat in caveats_of(problems, (WITHOUT_MEMORY,)))
+
+
+def _with_gravity(requests: Sequence[Request], caveat: Remark) -> Remark:
+    """A new VM that fills its volume has no room to work in."""
+    if caveat.code == FILLS_VOLUME and any(isinstance(request, NewVm) for request in requests):
+        return GraveWarning(*astuple(caveat))
+    return caveat
 
 
 def _with_one_doubt_on_processors(problems: list[Problem]) -> list[Problem]:

@@ -19,7 +19,7 @@ from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.forecasts.answers.forecast_rating import with_own_words
+from hvgui.lab.forecasts.answers.forecast_rating import refused_forecast, with_own_words
 from hvgui.lab.forecasts.answers.guessed_times import doubt_of, model_span, with_time_range
 from hvgui.lab.forecasts.deadlines import MAX_WATCH_SECONDS, deadline_check
 from hvgui.lab.forecasts.judge import judge
@@ -29,6 +29,7 @@ from hvgui.lab.forecasts.trial.node_caveats import drain_uncertainties
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.checks.nodes.drain_blockers import MAX_NAMED
 from hvgui.requests.checks.nodes.drain_checks import stay_lines, still_there, why_it_stays
+from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
@@ -69,7 +70,7 @@ def forecast_drain(
     for drain in drains:
         outcome = trial.apply(drain)
         if not outcome.accepted:
-            return Forecast("refused", " ".join(str(problem) for problem in outcome.problems), outcome.problems)
+            return refused_forecast(drains, " ".join(map(str, blockers(outcome.problems))), outcome.problems)
         outcomes.append(outcome)
 
     nodes = {drain.node for drain in drains}

@@ -4,14 +4,10 @@ Each `_problems` function checks one aspect, and `running_move_problems` combine
 choice of the network is in `migration_networks.py`.
 """
 
-from collections.abc import Iterable
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.settings import SETS_HOSTS
-from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import FileUse
@@ -19,7 +15,6 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState, needed_folders
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.assessment import ANTI_AFFINITY
 from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
-from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.live_migration import (
     live_migration_default,
     storage_migration_limit,
@@ -37,7 +32,6 @@ from hvgui.cluster.rules.storage.storage_access import (
     reaches_lun,
     volume_access,
 )
-from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.rules.vms.memory_surplus import (
     fits_without_surplus,
     room_bytes_on,
@@ -48,7 +42,6 @@ from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.assumptions import (
-    is_model_unread,
     with_assumed_memory,
     with_assumed_state,
 )
@@ -68,6 +61,7 @@ from hvgui.requests.checks.migration.host_rules import (
     soft_rule_warnings,
     without_affinity_rules,
 )
+from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.checks.storage.lost_folders import lost_folder_problems
 from hvgui.requests.checks.storage.shared_disk_notes import shared_disk_notes
 from hvgui.requests.checks.storage.storage_checks import slow_storage_problems
@@ -227,67 +221,6 @@ def _unavailable_node_problem(node: Node) -> Problem:
         return Problem("node-down", f"{node.name} is {node.state_text}.", "Bring the node up first.")
     text = f"The Cluster service of {node.name} isn't responding."
     return Problem("service-hangs", text, "Wait until the node has restarted, or select another one.")
-
-
-def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that the node's processor has all features that the guest uses, and is from the same manufacturer.
-
-    If one of the two processors isn't known, this only warns.
-    """
-    refusals = _processor_refusals(cluster, vm, to)
-    source = cluster.nodes[vm.owner]
-    target = cluster.nodes[to]
-    is_same_model = source.processor.model == target.processor.model
-    if to != vm.owner and (is_model_unread(cluster, vm.owner) or is_model_unread(cluster, to)):
-        is_same_model = False
-    if not refusals and (is_same_model or vm.processor_compatibility):
-        return ()
-    unknown = [node.name for node in (source, target) if source_of(cluster, Topic.PROCESSOR_MODELS, node).is_stand_in]
-    is_vendor_read = not any(source_of(cluster, Input.NODE_PROCESSORS, node).is_guess for node in (source, target))
-    if not unknown or (is_vendor_read and source.processor.vendor != target.processor.vendor):
-        return refusals
-    text = f"hvgui doesn't know the processor of {unknown[0]}, so {target.name} may lack features that {vm.name} uses."
-    return (
-        warning(
-            "processor-unknown",
-            text,
-            "Try it with Compare-VM first, or turn on processor compatibility.",
-            subject=vm.name,
-        ),
-    )
-
-
-def is_bound_by_processors(cluster: Cluster, vm: VirtualMachine, nodes: Iterable[NodeId]) -> bool:
-    """Return whether the processors of all these nodes, other than its own, keep a running VM from migrating there."""
-    return all(blockers(processor_problems(cluster, vm, node)) for node in nodes if node != vm.owner)
-
-
-def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    target = cluster.nodes[to]
-    vendor = vm.booted_vendor or cluster.nodes[vm.owner].processor.vendor
-    if target.processor.vendor != vendor:
-        return (
-            Problem(
-                "processor-vendor",
-                f"Can't migrate between {vendor} and {target.processor.vendor}: {vm.name} was started on {vendor} "
-                f"processors, and {target.name} has {target.processor.vendor} processors. Processor compatibility "
-                "doesn't help with that.",
-                "Use Move, which restarts the virtual machine.",
-            ),
-        )
-    needed = binding_features(cluster, vm)
-    offered = target.processor.features
-    if needed == offered:
-        return ()
-    lacking = [feature for feature in needed if feature not in offered]
-    if lacking:
-        text = f"The processor of {target.name} lacks features that {vm.name} uses: {', '.join(lacking)}."
-        remedy = "Use Move, which restarts it, or shut it down and select 'Migrate to a physical computer with a"
-        remedy = f"{remedy} different processor version'."
-        if vm.processor_compatibility:
-            remedy = "Restart it. It then uses only features that all nodes have."
-        return (Problem("processor-features", text, remedy),)
-    return ()
 
 
 def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:

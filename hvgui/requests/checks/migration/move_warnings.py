@@ -31,8 +31,9 @@ from hvgui.requests.checks.assumptions import assumed_switch_warnings
 from hvgui.requests.checks.memory.numa_checks import NUMA, numa_problems
 from hvgui.requests.checks.memory.surplus_warnings import WAITING_SURPLUS, mass_surplus_warnings
 from hvgui.requests.checks.migration.host_rules import is_restarted_by_drains
-from hvgui.requests.checks.migration.migration_checks import processor_problems, running_move_problems
+from hvgui.requests.checks.migration.migration_checks import running_move_problems
 from hvgui.requests.checks.migration.migration_networks import network_problems
+from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.checks.migration.route_warnings import mass_route_warnings, route_warnings
 from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.storage.space_checks import (
@@ -113,9 +114,9 @@ def live_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
     """Yield the warnings that a live migration has on a real cluster."""
     if vm.snapshots:
         yield from checkpoint_memory_notes(cluster, (vm,))
+    yield from workgroup_problems(cluster, (vm.owner, to))
     if not cluster.gaps.is_recorded:
         return
-    yield from workgroup_problems(cluster, (vm.owner, to))
     yield from route_warnings(cluster, vm, to)
     yield from single_move_problems(cluster, vm, to)
 
@@ -158,9 +159,9 @@ def mass_move_problems(
     yield from mass_surplus_warnings(cluster, vms, targets)
     yield from _warnings_of_migrations(cluster, vms, targets)
     yield from checkpoint_memory_notes(cluster, (vm for vm in vms if vm.snapshots and _is_moved_live(cluster, vm)))
+    yield from workgroup_problems(cluster, dict.fromkeys((*sources, *targets)))
     if not cluster.gaps.is_recorded:
         return
-    yield from workgroup_problems(cluster, dict.fromkeys((*sources, *targets)))
     yield from mass_route_warnings(cluster, vms, targets)
     narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
     for vm, target in islice(narrow, 1):

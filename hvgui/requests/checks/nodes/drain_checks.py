@@ -33,11 +33,11 @@ from hvgui.requests.checks.migration.migration_checks import (
     inner_switch_problems,
     memory_problems,
     neighbours,
-    processor_problems,
     storage_problems,
     target_problems,
 )
 from hvgui.requests.checks.migration.migration_networks import excluded_network_problems
+from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.checks.nodes.drain_blockers import MAX_NAMED, Stay, StayCode, refused_stay, stay_for
 from hvgui.requests.checks.vms.start_checks import dvd_problems, switch_problems
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning

@@ -25,7 +25,7 @@ from hvgui.requests.checks.disks.image_checks import has_parent_of_unread_size
 from hvgui.requests.checks.memory.numa_checks import numa_problems
 from hvgui.requests.checks.migration.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.migration.host_rules import release_problems, size_problems
-from hvgui.requests.checks.migration.migration_checks import processor_problems
+from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.checks.storage.folder_checks import FOLDER_NOT_KNOWN, unknown_folder_warnings
 from hvgui.requests.checks.storage.space_checks import (
     FILES_NOT_READ,

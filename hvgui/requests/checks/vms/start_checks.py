@@ -25,6 +25,7 @@ from hvgui.requests.checks.assumptions import saved_memory_doubt, with_assumed_m
 from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.migration.host_needs import local_file_problems
 from hvgui.requests.checks.migration.host_rules import rule_problems
+from hvgui.requests.checks.migration.processor_checks import saved_memory_problems
 from hvgui.requests.checks.read_faults import unknown_cause_warnings
 from hvgui.requests.checks.storage.storage_checks import slow_storage_problems
 from hvgui.requests.core.lack_of_room import LackOfMemory
@@ -50,6 +51,7 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         return (Problem("node-down", f"{node.name}, the owner of {vm.name}, is {node.state_text}.", remedy),)
     return (
         *virtualisation_problems(node, vm, is_standalone=cluster.is_standalone),
+        *saved_memory_problems(cluster, vm, node.id),
         *switch_problems(cluster, vm, node.id),
         *dvd_problems(cluster, vm, node.id),
         *local_file_problems(cluster, vm, node.id),
