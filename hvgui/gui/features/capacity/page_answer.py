@@ -14,6 +14,7 @@ from hvgui.lab.capacity.report import (
     OVERSIZED,
     TOO_LITTLE_HISTORY,
     full_text,
+    lasting_text,
     months_text,
     name_in_sentence,
     stored_full_before,
@@ -121,6 +122,9 @@ def _plain_sentences(report: CapacityReport, first: CapacityResource) -> Iterato
     runs_out = "{name} run out" if first.kind == "virtual processors" else "{name} runs out"
     is_too_soon = report.answer.rating.is_trouble
     headline = runs_out + (" in less than {time}" if is_too_soon else " first")
+    if report.answer.rating is Rating.GOOD:
+        yield lasting_text(report.runway.text)
+        headline += "."
     yield tr(headline, name=first.label, time=months_text(question.months))
     yield tr("Until then, {loss} can fail.", loss=question.spare_for.loss)
     if not is_too_soon and (report.answer.rating is Rating.UNKNOWN or not report.runway.is_trusted):
