@@ -28,6 +28,7 @@ from tests.harness.strictness.surroundings import OWN_FAMILY
 from tests.harness.window.card_laws import watch_cards
 from tests.harness.window.drawing_laws import watch_drawings
 from tests.harness.window.fonts import OTHER_FONTS, installed_fonts
+from tests.harness.window.label_laws import watch_labels
 from tests.harness.window.lockstep import LockstepBot, keep_in_step
 from tests.harness.window.mock_session import MockSession
 from tests.harness.window.newcomer import Newcomer
@@ -54,6 +55,11 @@ def _under_the_laws_of_cards(usual_patches: pytest.MonkeyPatch) -> Iterator[None
 @pytest.fixture(autouse=True)
 def _under_the_law_of_drawings(usual_patches: pytest.MonkeyPatch) -> Iterator[None]:
     yield from watch_drawings(usual_patches)
+
+
+@pytest.fixture(autouse=True)
+def _under_the_law_of_labels(usual_patches: pytest.MonkeyPatch) -> Iterator[None]:
+    yield from watch_labels(usual_patches)
 
 
 @pytest.fixture

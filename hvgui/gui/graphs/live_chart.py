@@ -6,7 +6,7 @@ from itertools import pairwise
 from typing import Any
 
 import numpy as np
-from PySide6.QtCore import QLineF, QRectF, Qt
+from PySide6.QtCore import QLineF, QRectF, QSizeF, Qt
 from PySide6.QtGui import QBrush, QColor, QTransform
 from PySide6.QtWidgets import QGraphicsPathItem, QGraphicsSimpleTextItem, QWidget
 
@@ -324,6 +324,7 @@ class LiveChart(Chart):
                 edges = [as_steps(line) for line in edges]
             plot.show_hatch(edges)
             plot.show_band(next((curve for curve in self.curves if curve.edges), None), self.axis.zoom is not None)
+            plot.clear_edge_labels(drawing.bands)
 
 
 def _edges_of_hatch(curves: Sequence[Curve], measured: Sequence[Line], forecast: Sequence[Line]) -> list[Line]:
@@ -500,6 +501,7 @@ class _LivePlot(Plot):
         self._band = QGraphicsPathItem()
         self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
         self._limits: Sequence[LimitLine] = ()
+        self._edge_areas: list[QRectF] = []
         self._limit_items: list[tuple[LevelItem, PlotLabel]] = []
         self._limits_basis: object = None
         """What the limits were placed for. Placing them again would have their labels painted again."""
@@ -606,6 +608,19 @@ class _LivePlot(Plot):
         super().show_bands(bands)
         self._end_now_below_labels()
 
+    def clear_edge_labels(self, bands: tuple[ShadedBand, ...]) -> None:
+        """Move the other labels away from those of a range. Call it after `show_band`."""
+        areas = [self._area_of(label) for label in self._edge_labels if label.isVisible()]
+        if areas != self._edge_areas:
+            self._edge_areas = areas
+            self._labels_basis = None
+            self.show_bands(bands)
+
+    def _area_of(self, label: QGraphicsSimpleTextItem) -> QRectF:
+        """Return where a label that stands at a moment and a value is, in pixels."""
+        room = LabelPlacer(self._bounds, QSizeF(self.columns, max(1, self.canvas.height())), ())
+        return label.transform().mapRect(label.boundingRect()).translated(room.x_of(label.x()), room.y_of(label.y()))
+
     def _end_now_below_labels(self) -> None:
         """The line would strike through the label of the phase that it's in."""
         start, end, top = self._range
@@ -629,7 +644,9 @@ class _LivePlot(Plot):
         return super().labels() + [label for _, label in self._limit_items if label.item.isVisible()]
 
     def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelPlacer) -> None:
-        """Add the limits that are within the axis."""
+        """Add the limits that are within the axis. The labels of a range have fixed places, so they come first."""
+        for area in self._edge_areas:
+            room.take(area)
         super()._place_labels(bands, room)
         start, end, top = self._range
         visible_limits = [limit for limit in self._limits if limit.value <= top and start < end]

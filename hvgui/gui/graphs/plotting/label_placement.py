@@ -53,7 +53,11 @@ class LabelPlacer:
             return False
         if any(low <= bottom and high >= top for low, high in self._list_extents(area.left(), area.right())):
             return False
-        return not any(area.intersects(other) for other in self._taken)
+        return not self.has_label_in(area)
+
+    def has_label_in(self, area: QRectF) -> bool:
+        """Return whether an area overlaps a label that was placed earlier."""
+        return any(area.intersects(other) for other in self._taken)
 
     def _list_extents(self, left: float, right: float) -> list[Extent]:
         """Return how far up and down each line goes between two pixels. Many rows are tried between the same two."""

@@ -132,7 +132,7 @@ class PlotLabel:
     ) -> None:
         """Take the first free choice, each with the levels that it avoids.
 
-        If none is free, an optional label is left out, and another one takes the first in view, below the lines.
+        If none is free, an optional label is left out. Another one goes below the lines, but never onto a label.
         """
 
         def area_of(place: _Place) -> QRectF:
@@ -147,7 +147,8 @@ class PlotLabel:
                 if room.is_free(area_of(place), levels):
                     self._place = place
                     break
-                if self._place is None and place[1] >= 0 and not is_optional:
+                may_cross_lines = self._place is None and place[1] >= 0 and not is_optional
+                if may_cross_lines and not room.has_label_in(area_of(place)):
                     self._place = place
         if self._place is None:
             self.hide()
