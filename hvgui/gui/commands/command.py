@@ -140,7 +140,10 @@ class Command(msgspec.Struct, frozen=True):
     Its requests never reach that cluster: they are forecast, and can be copied as PowerShell or rehearsed in a lab.
     """
     is_real_step: bool = False
-    """Whether the command leads to the confirmation of a step on a followed cluster. See `with_real_step`."""
+    """Whether the command or its dialog leads to a step on a followed cluster. See `with_real_step`.
+
+    Right-click menus list the other changes under Rehearse there.
+    """
 
     def as_offered(self, context: CommandContext) -> Command:
         """Return the command itself, or what takes its place on the followed cluster that is shown."""

@@ -12,9 +12,10 @@ from hvgui.cluster.results.brief import PENDING, Brief, CautionDetail, Detail, G
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.answer_card import MAX_FIGURES, divide_answer
 from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, hbox, link_button, selectable, show_first, spring, vbox
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.gui.widgets.remark_list import RemarkList, lines_of
+from hvgui.gui.widgets.remark_list import RemarkLine, RemarkList, lines_of
 
 MAX_LINES = 9
 """Findings and details that need more lines of text scroll, so that they never push buttons off the screen."""
@@ -193,7 +194,9 @@ class AnswerView(QWidget):
     ) -> None:
         super().__init__(parent)
         self.brief = Brief("")
+        self.max_figures = MAX_FIGURES
         self._is_steady = False
+        self._rows: list[RemarkLine] = []
         self._picture = picture
         self._min_picture_height: Callable[[], int] | None = None
         self._min_remarks_count = 0
@@ -311,12 +314,14 @@ class AnswerView(QWidget):
         """Show another answer."""
         before = self.brief
         self.brief = brief
-        self.banner.show_brief(brief)
+        card, rows = divide_answer(brief, self.max_figures) if self._is_steady else (brief, lines_of(brief.remarks))
+        self.banner.show_brief(card)
         self.banner.setVisible(self._is_steady or bool(brief.sentence))
         # In most frames of a running job, only the figures change.
-        if brief.remarks != before.remarks:
-            self._remarks_area.setVisible(bool(brief.remarks))
-            self.remarks.show_lines(lines_of(brief.remarks), is_new=True)
+        if rows != self._rows:
+            self._rows = rows
+            self._remarks_area.setVisible(bool(rows))
+            self.remarks.show_lines(rows, is_new=True)
         if brief.details != before.details:
             self.details.show_details(brief.details)
         self.changed.emit()

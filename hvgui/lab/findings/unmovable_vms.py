@@ -25,7 +25,7 @@ from hvgui.lab.findings.host_needs import future_shortage_findings, is_offline_f
 from hvgui.lab.findings.space import roomiest_volume
 from hvgui.requests.checks.migration.host_needs import binding_device, binding_files
 from hvgui.requests.checks.migration.host_rules import affinity_conflict, is_stopped_by_move_type
-from hvgui.requests.checks.migration.migration_checks import is_bound_by_processors
+from hvgui.requests.checks.migration.processor_checks import is_bound_by_processors
 from hvgui.requests.checks.nodes.drain_blockers import Stay
 from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
 from hvgui.requests.core.problems import Problem, capitalized

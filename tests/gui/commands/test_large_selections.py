@@ -28,8 +28,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands import availability
 from hvgui.gui.commands.availability import FEW, availability_of
-from hvgui.gui.features.migration.migrate import draft as migrate_draft
 from hvgui.gui.features.migration.migrate import form as migrate_form
+from hvgui.gui.features.migration.migrate import planner as migrate_planner
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
@@ -86,7 +86,7 @@ class Turns(QObject):
 @pytest.fixture(autouse=True)
 def _with_short_rests(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each slice still has its own turn of the event loop, but nobody needs time to click between two."""
-    for module in (availability, migrate_draft, migrate_form):
+    for module in (availability, migrate_planner, migrate_form):
         monkeypatch.setattr(module, "_DELAY_MS", 1)
 
 

@@ -87,7 +87,8 @@ def label_text(page: QWidget, name: str) -> str:
     answer = label.parentWidget().parentWidget()
     if isinstance(answer, AnswerView) and label is answer.banner.words:
         # An answer of several sentences goes on in its quiet line.
-        return f"{label.text()} {answer.outcome.text()}".removesuffix(answer.brief.outcome).rstrip()
+        assert answer.brief.sentence.startswith(label.text())
+        return answer.brief.sentence
     return label.text()
 
 

@@ -39,7 +39,6 @@ from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
-from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.real_cluster.scripted_steps import RealStepScript, ScriptedSender
 from tests.harness.real_cluster.stepped_source import SteppedSource
@@ -191,8 +190,12 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert [figure.label for figure in confirmation.answer.brief.figures] == ["in all", "blackout"]
     assert confirmation.checked.line.text.startswith("Checked 0 s ago: SQL01 is running on ")
     assert confirmation.answer.brief.afterward[0].short_text == "Any one node can fail at this load"
-    assert confirmation.peak.isVisible() and not confirmation.afterward.isVisible(), "The row says it already."
-    assert (confirmation.peak.line.rating, confirmation.peak.line.text) == (Rating.WARNING, PEAK_NOT_MEASURED)
+    assert not confirmation.afterward.isVisible(), "The row says it already."
+    unchecked = next(detail for detail in confirmation.answer.brief.details if detail.link.endswith("not checked"))
+    assert "Whether a node can fail at the peak load, which wasn't measured." in unchecked.lines
+    assert confirmation.way_back.isVisible() and not confirmation.code.isVisible()
+    confirmation.commands_link.click()
+    assert confirmation.code.isVisible()
     assert confirmation.own_functions.text().startswith("hvgui's own functions: Get-VMRole finds the VM's role")
     assert f"FailoverClusters\\Move-ClusterVirtualMachineRole -Node '{target}'" in confirmation.code.toPlainText()
     assert confirmation.way_back.line.text == "There is no Undo. You can migrate it back."

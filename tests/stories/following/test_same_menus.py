@@ -35,6 +35,10 @@ def _entries(menu: QMenu) -> Iterator[str]:
             yield action.objectName()
 
 
+def _commands(entries: list[str]) -> set[str]:
+    return {entry for entry in entries if not entry.startswith("menu ") or "." in entry}
+
+
 def _menus(app: Application) -> dict[tuple[Kind, str], list[str]]:
     """Return the entries of the menu bar and of the context menu, with one object of each kind selected."""
     window = app.window
@@ -62,7 +66,14 @@ def test_followed_cluster_has_the_menus_of_its_lab(
     qtbot.waitUntil(lambda: len(followed.rehearsals) == 1)
     app.open(WhatToOpen(path=followed.rehearsals[0]))
     qtbot.waitUntil(lambda: app.session is not None and app.session.path == followed.rehearsals[0])
-    assert of_cluster == _menus(app)
+    for (kind, title), entries in _menus(app).items():
+        if title == "context":
+            assert _commands(of_cluster[kind, title]) == _commands(entries)
+        else:
+            assert of_cluster[kind, title] == entries
+    of_node = of_cluster[Kind.NODE, "context"]
+    assert "menu simulate" not in of_node
+    assert of_node.index("node.drain") < of_node.index("menu rehearse") < of_node.index("failure.simulate")
     assert {"vm.settings", "vm.turn-off"} <= set(of_cluster[Kind.VM, "context"])
     undo = followed.window.registry.actions["edit.undo"]
     assert not undo.isEnabled()

@@ -58,6 +58,18 @@ def test_page_shows_memory_processors_storage_and_load(qtbot, furnished):
     assert not page.node_graphs.isVisible()
 
 
+@pytest.mark.quick_cases("2022-1-False")
+@pytest.mark.parametrize(
+    ("release", "sockets", "is_shown"), [("2022", 1, False), ("2016", 64, True), ("2012 R2", 1, True)]
+)
+def test_processors_are_only_shown_where_they_can_matter(furnished, release, sockets, is_shown):
+    record = small_record(profile=PROFILES[release])
+    processor = replace(record.nodes[0].processor, sockets=sockets, cores_per_socket=8)
+    app = furnished(replace(record, nodes=tuple(replace(node, processor=processor) for node in record.nodes)))
+    hardware = _page_of(app, 0).hardware
+    assert (hardware.processors.isVisible(), hardware.storage.isVisible()) == (is_shown, True)
+
+
 @pytest.mark.thorough
 def test_keyboard_reaches_every_part_and_opens_a_volume(qtbot, furnished):
     app = furnished(small_record(profile=PROFILES[TEST_LAB]))
@@ -97,7 +109,7 @@ def test_unread_node_gets_no_made_up_figures(qtbot, furnished, tmp_path):
     host = page.cards.placed.cards[2].card.host
     assert (host.use, host.share) == ("Not read", 0)
     assert set(_figures(page).values()) == {"–"}
-    assert not page.hardware.slat_label.isVisible()
+    assert not page.hardware.slat_link.isVisible()
     page.hardware.change_link.click()
     assert visible_page(app, "node processors").subject.correcting is not None
 

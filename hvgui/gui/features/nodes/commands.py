@@ -162,6 +162,7 @@ SERVICE_COMMANDS = (
         naming=drain_title,
         explanation="Pauses the node, and moves its VMs to other nodes.",
         needs_cluster=True,
+        is_real_step=True,
     ),
     with_real_step(
         Command(
@@ -186,6 +187,7 @@ SERVICE_COMMANDS = (
         objections=partial(_refusal, ResumeNode),
         explanation="Resumes the node, and moves its drained VMs back.",
         needs_cluster=True,
+        is_real_step=True,
     ),
     Command(
         "node.stop-service",
@@ -291,6 +293,7 @@ MAINTENANCE_COMMANDS = (
         changes=True,
         explanation="Forecasts a night of updates or a rolling upgrade: whether it fits, and which VMs notice.",
         needs_cluster=True,
+        is_real_step=True,
     ),
     Command(
         "cluster.maintenance-result",

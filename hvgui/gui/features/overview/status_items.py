@@ -30,7 +30,7 @@ from hvgui.requests.verdicts.node_statements import cpu_shares_of
 _ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.UNKNOWN, Rating.GOOD)
 """The end of the line may be collapsed, so good news must never come before bad news."""
 _ASPECT_ORDER = (Aspect.POOL, Aspect.QUORUM, Aspect.POOL_HEALTH, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
-_ASPECT_ORDER_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
+_ASPECT_ORDER_OF_GOOD = (Aspect.N_MINUS_1,)
 _TABS = {Aspect.N_MINUS_1: "what if", Aspect.SITES: "what if", Aspect.POOL_FAILURES: "what if", Aspect.QUORUM: "quorum"}
 _LIVE_ASPECTS = {
     Aspect.QUORUM: "quorum",
@@ -206,7 +206,8 @@ def assess(cluster: Cluster, sample: MetricsSample | None, give_way: GiveWay = l
         of_nodes.append(verdict)
         give_way()
     result = assessment.assess(cluster, cpu_shares_of(cluster, sample), verdicts=verdicts, of_nodes=of_nodes)
-    return tuple(_of_statement(cluster, statement, result) for statement in sorted(result.statements, key=_sort_key))
+    shown = (one for one in result.statements if one.aspect is not Aspect.QUORUM or one.rating is not Rating.GOOD)
+    return tuple(_of_statement(cluster, statement, result) for statement in sorted(shown, key=_sort_key))
 
 
 def _sort_key(statement: Statement) -> tuple[int, int]:

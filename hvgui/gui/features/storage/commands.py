@@ -245,6 +245,7 @@ COMMANDS = (
         reason=_nothing_to_move,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Proposes storage migrations that free space on the volume, with a forecast.",
+        is_real_step=True,
     ),
     *_ACCESS_COMMANDS,
     Command(

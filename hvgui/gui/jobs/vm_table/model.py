@@ -13,6 +13,9 @@ from hvgui.gui.style.translate import tr
 type Index = QModelIndex | QPersistentModelIndex
 
 _Role = Qt.ItemDataRole
+_FLAGS = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable | Qt.ItemFlag.ItemNeverHasChildren
+_CHECKABLE_FLAGS = _FLAGS | Qt.ItemFlag.ItemIsUserCheckable
+"""The view asks each row for its flags, and joining them takes longer than all else."""
 
 
 class Content(enum.Enum):
@@ -150,10 +153,7 @@ class VmTableModel[K: Hashable](QAbstractTableModel):
     def flags(self, index: Index) -> Qt.ItemFlag:
         if not index.isValid():
             return Qt.ItemFlag.NoItemFlags
-        flags = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable | Qt.ItemFlag.ItemNeverHasChildren
-        if self.steering is not None and index.column() == 0:
-            return flags | Qt.ItemFlag.ItemIsUserCheckable
-        return flags
+        return _CHECKABLE_FLAGS if self.steering is not None and index.column() == 0 else _FLAGS
 
     def data(self, index: Index, role: int = _Role.DisplayRole) -> Any:
         number = index.row()

@@ -49,7 +49,6 @@ from hvgui.real_cluster.steps.kinds.kind import StepQuestion
 from hvgui.real_cluster.steps.readings.boot_watch import GuestTime
 from hvgui.real_cluster.steps.self_test.past_results import have_passed, withhold_failed_steps
 from hvgui.requests.core.request import vm_name
-from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
 from hvgui.requests.vms.lifecycle import ResumeVm, ShutDownVm, StartVm
 
 if TYPE_CHECKING:
@@ -155,13 +154,15 @@ class ConfirmStep(QuestionDialog):
             return 42
         if self._has_table and len(self._requests) == 1 and self._kind.recorded_as not in REVERTING_KINDS:
             return 35 if self.field else 32  # It only has a few rows.
+        if not self._has_table and self._commands.isHidden():
+            return 26 if self.field or len(self._requests) > 1 else 22
         has_more_lines = self.field or len(self._requests) > 1 or self._kind.settings_topics or self._loses_something
         return 38 if has_more_lines else 34
 
     def _add_commands_link(self) -> None:
         self.commands_link = link_button("", "show powershell", self._toggle_commands)
         self.answer.details.row.insertWidget(1, self.commands_link)
-        self._set_commands_visible(not self._has_table or remembered_flag(_SHOWS_COMMANDS))
+        self._set_commands_visible(remembered_flag(_SHOWS_COMMANDS))
 
     def _toggle_commands(self) -> None:
         is_visible = self._commands.isHidden()
@@ -174,7 +175,7 @@ class ConfirmStep(QuestionDialog):
 
     def _set_facts_visible(self, is_visible: bool) -> None:
         self._facts.setVisible(is_visible)
-        self.commands_link.setVisible(is_visible and self._has_table)
+        self.commands_link.setVisible(is_visible)
 
     def _make_offer(self) -> QWidget:
         # It isn't the main button, whose second click could confirm the forecast unseen.
@@ -189,8 +190,8 @@ class ConfirmStep(QuestionDialog):
         facts = QWidget(self)
         self.table = DifferenceTable(facts)
         self.table.setVisible(self._has_table)
-        lines = [RemarkRow(facts, is_ruled=False) for _ in range(5)]
-        self.change, self.checked, self.afterward, self.peak, self.way_back = lines
+        lines = [RemarkRow(facts, is_ruled=False) for _ in range(4)]
+        self.change, self.checked, self.afterward, self.way_back = lines
         template = "This runs as {user} on this computer. Cluster cmdlets also get -Cluster."
         if self._is_practice:
             template = "On a real cluster, this would run under your account. Cluster cmdlets also get -Cluster."
@@ -349,7 +350,7 @@ class ConfirmStep(QuestionDialog):
             self.buttons.cancel.setFocus()
         self._offer.hide()
         # The dialog never shrinks, so it mustn't make room for rows that this step doesn't have.
-        for row in (self.change, self.afterward, self.peak):
+        for row in (self.change, self.afterward):
             row.hide()
         # Wrapped text takes its height from its width. Without that, it would stretch the dialog for a moment.
         self._set_facts_visible(True)
@@ -385,12 +386,10 @@ class ConfirmStep(QuestionDialog):
         self.runs_as.setText(text)
 
     def _show_afterward(self, proposal: StepProposal) -> None:
-        """Show the verdict. A doubt about the peak gets its own row, so that it's never beside a green check mark."""
+        """Show the verdict. If the peak wasn't measured, it only speaks of the present load."""
         verdict = verdict_afterward(proposal)
         has_doubt = verdict is not None and bool(verdict.at_present_load)
         self.afterward.setVisible(verdict is not None and not _has_verdict(self.answer.brief, verdict))
-        self.peak.setVisible(has_doubt and proposal.adds_load)
-        self.peak.show_line(_line_of(Rating.UNKNOWN, PEAK_NOT_MEASURED))
         if verdict is not None:
             template = "Afterward, at the present load: {verdict}" if has_doubt else "Afterward: {verdict}"
             sentence = verdict.at_present_load or verdict.sentence
@@ -416,7 +415,7 @@ class ConfirmStep(QuestionDialog):
         self._show_waiting("", is_busy=False)
         # What was refused stays in view, but without the facts that no longer hold.
         self._set_facts_visible(had_commands)
-        for row in (self.checked, self.afterward, self.peak, self.way_back):
+        for row in (self.checked, self.afterward, self.way_back):
             row.hide()
         self.answer.show_sentence(sentence, Rating.BAD)
         self.buttons.set_main_button(tr("Check again"), "")

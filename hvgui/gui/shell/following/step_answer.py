@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.cluster.results.afterward import THE_CLUSTER
+from hvgui.cluster.results.afterward import THE_CLUSTER, AfterwardAnswer
 from hvgui.cluster.results.afterward_answer import with_row
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import (
@@ -62,13 +62,27 @@ def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Rem
     predicted = describe(proposal, cluster)
     brief = Brief(predicted.sentence, before_a_step(predicted.rating), outcome=predicted.outcome)
     brief = replace(brief, code=predicted.code, subject=predicted.subject)
-    answers = () if proposal.forecast is None else proposal.forecast.harm.afterward
+    answers = [answer for answer in _list_answers(proposal) if not answer.lacks_growth]
     brief = replace(brief, figures=predicted.figures, margin=predicted.margin)
     brief = extended(brief, _list_remarks(proposal, predicted), _list_details(proposal, cluster))
     brief = _add_verdict_afterward(with_row(brief, answers), proposal)
     if job_verdict is not None and before_a_step(job_verdict.rating).rank > brief.rating.rank:
         brief = extended(brief, [replace(job_verdict, rating=before_a_step(job_verdict.rating))])
     return _with_last_partners(brief, proposal)
+
+
+def _list_answers(proposal: StepProposal) -> tuple[AfterwardAnswer, ...]:
+    return () if proposal.forecast is None else proposal.forecast.harm.afterward
+
+
+def _list_unmeasured(proposal: StepProposal) -> Iterator[str]:
+    """Yield what only a longer history would tell. Nobody can supply that before a step, so it gets no line."""
+    verdict = verdict_afterward(proposal)
+    if verdict is not None and verdict.at_present_load and proposal.adds_load:
+        yield tr("whether a node can fail at the peak load, which wasn't measured")
+    for answer in _list_answers(proposal):
+        if answer.lacks_growth:
+            yield tr("how fast {volume} grows", volume=answer.subject)
 
 
 def _with_last_partners(brief: Brief, proposal: StepProposal) -> Brief:
@@ -119,7 +133,7 @@ def _list_details(proposal: StepProposal, cluster: Cluster) -> Iterator[Detail]:
     if proposal.followers:
         yield Detail("Steps", tuple(step.title for step in steps))
     unseen = (phrase for part in proposal.every_step for phrase in not_checked_unless_refused(cluster, part.request))
-    yield not_checked_detail(list(dict.fromkeys(unseen)))
+    yield not_checked_detail(list(dict.fromkeys((*unseen, *_list_unmeasured(proposal)))))
     moves = tuple(move for step in steps for move in step.forecast.moves)
     if len(moves) > 1:
         yield Detail("Where the VMs go", moves)

@@ -26,6 +26,7 @@ from hvgui.gui.commands.command import ONLY_IN_A_LAB, Command, MenuEntry, chosen
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID, JOB_KINDS
+from hvgui.gui.shell.menus.followed_menus import with_rehearsals_apart
 from hvgui.gui.shell.menus.menu_layout import (
     LINE,
     MAX_ENTRIES,
@@ -153,7 +154,7 @@ class ChoiceMenu(CommandMenu):
 
 
 class LaidOutMenu(CommandMenu):
-    """A menu of the menu bar, or a context menu."""
+    """A menu of the menu bar, or without a title a context menu."""
 
     def __init__(self, title: str, layout: Layout, registry: CommandRegistry, parent: QWidget) -> None:
         super().__init__(title, parent)
@@ -166,7 +167,10 @@ class LaidOutMenu(CommandMenu):
             submenu.deleteLater()
         self.clear()
         self._registry.refresh()
-        self._fill(self, as_shown(self._layout, self._registry.context))
+        layout = as_shown(self._layout, self._registry.context)
+        if self._registry.context.is_following and not self.title():
+            layout = with_rehearsals_apart(layout)
+        self._fill(self, layout)
 
     def _fill(self, menu: QMenu, layout: Layout) -> None:
         reasons: dict[QAction, str] = {}

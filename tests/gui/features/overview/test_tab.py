@@ -11,6 +11,7 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
@@ -139,9 +140,10 @@ def test_the_most_serious_status_item_comes_first_and_good_news_last() -> None:
     cluster.put(replace(volume, used_bytes=volume.size_bytes * 88 // 100))
     busy = sample(0)
     busy.node_cpu_share[2] = 0.95
-    texts = [one.text for one in assess(cluster, busy)[:-2]]
+    texts = [one.text for one in assess(cluster, busy)[:-1]]
     assert texts == ["1 VM is unavailable", "NODE3 is overloaded", f"{volume.name} is 88 % full"]
-    assert [one.tone for one in assess(cluster, busy)[-2:]] == [Rating.GOOD, Rating.GOOD]
+    last = assess(cluster, busy)[-1]
+    assert (last.tone, last.aspect) == (Rating.GOOD, Aspect.N_MINUS_1), "Votes that are green aren't shown."
 
 
 def test_a_node_promises_only_the_vms_that_fit_together() -> None:

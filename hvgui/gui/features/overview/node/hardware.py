@@ -9,29 +9,29 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.cards.card_style import NO_SHADE
 from hvgui.gui.cards.panels import Panel
-from hvgui.gui.cards.processor_picture import ProcessorPicture, shown_processors
+from hvgui.gui.cards.processor_picture import ProcessorPicture, ShownProcessors, shown_processors
 from hvgui.gui.cards.shading import ramp_shades
 from hvgui.gui.features.overview.node.storage import StorageBars
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.nodes import is_load_unknown
-from hvgui.gui.model.labels.processors import is_layout_known, slat_name, why_always_slat
+from hvgui.gui.model.labels.processors import is_count_known, is_layout_known, slat_name, why_always_slat
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, link_button, spring, vbox
 
 _GAP = 8
 _MIN_STORAGE_ROWS = 2
+_TITLE_ROWS = 2
 _STORAGE_SHARE = 0.26
 """More rows of storage than fit in this share of the height scroll."""
 
 
 class NodeHardware(ScrollArea):
-    """The processors above the storage. It only scrolls in a very low window."""
+    """The storage, below the processors if there is anything to say of those. It only scrolls in a very low window."""
 
     command_wanted = Signal(str)
     """Emitted with a command, or `command#page`, to run on the node."""
@@ -41,9 +41,9 @@ class NodeHardware(ScrollArea):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent, scrolls_sideways=False)
         content = QWidget(self.viewport())
-        processors = self._processor_panel(content)
+        self.processor_panel = self._processor_panel(content)
         storage = self._storage_panel(content)
-        content.setLayout(vbox((processors, 1), storage, margins=0, spacing=_GAP))
+        content.setLayout(vbox((self.processor_panel, 1), storage, spring(0), margins=0, spacing=_GAP))
         self.set_content(content)
 
     def _processor_panel(self, parent: QWidget) -> Panel:
@@ -51,9 +51,8 @@ class NodeHardware(ScrollArea):
         self.processors = ProcessorPicture(panel)
         self.slat_link = link_button("", "compare slat", self._compare_slat)
         self.slat_link.setToolTip(tr("Shows what Second Level Address Translation saves."))
-        self.slat_label = Label("", panel, tone=Ink.MUTED)
         self.change_link = link_button("", "change processors", self._change_processors)
-        links = hbox(self.slat_link, self.slat_label, self.change_link, spring(), spacing=20)
+        links = hbox(self.slat_link, self.change_link, spring(), spacing=20)
         panel.setLayout(vbox((self.processors, 1), links, margins=(12, 9, 12, 6), spacing=2))
         return panel
 
@@ -79,6 +78,7 @@ class NodeHardware(ScrollArea):
     def show_node(self, cluster: Cluster, node: Node, cpu_share: float) -> None:
         """Show the node as it is now. `cpu_share` is negative if it wasn't measured."""
         shown = shown_processors(cluster, node.processor, node)
+        self.processor_panel.setVisible(_are_processors_notable(cluster, node, shown))
         note = f"{shown.note} {_virtual_processors_text(cluster, node)}".strip()
         self.processors.show_processors(shown._replace(note=note, shade=_shade_of_load(cluster, node, cpu_share)))
         self._show_slat(cluster, node)
@@ -91,22 +91,27 @@ class NodeHardware(ScrollArea):
         name = tr("no")
         if node.processor.slat:
             name = slat_name(node.processor) or tr("yes")
-        text = tr("SLAT: {name}", name=name)
-        is_known = is_layout_known(cluster, node)
-        has_both_ways = not why_always_slat(cluster)
-        self.slat_link.setText(text)
-        self.slat_link.setVisible(is_known and has_both_ways)
-        self.slat_label.setText(text)
-        self.slat_label.setVisible(is_known and not has_both_ways)
+        self.slat_link.setText(tr("SLAT: {name}", name=name))
+        self.slat_link.setVisible(is_layout_known(cluster, node) and not why_always_slat(cluster))
 
     def _fit_storage(self) -> None:
         row_height = self.storage.row_height
-        max_rows = max(_MIN_STORAGE_ROWS, int(_STORAGE_SHARE * self.height() / row_height))
+        room = self.height() - _TITLE_ROWS * row_height
+        if not self.processor_panel.isHidden():
+            room = int(_STORAGE_SHARE * self.height())
+        max_rows = max(_MIN_STORAGE_ROWS, room // row_height)
         self._storage_area.setFixedHeight(min(max_rows, len(self.storage.rows)) * row_height)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
         self._fit_storage()
+
+
+def _are_processors_notable(cluster: Cluster, node: Node, shown: ShownProcessors) -> bool:
+    """From 2016 on, every node has SLAT, and hardly any reaches the limit. One that wasn't read might."""
+    if not why_always_slat(cluster) or not is_count_known(cluster, node):
+        return True
+    return shown.used_count < node.processor.logical
 
 
 def _shade_of_load(cluster: Cluster, node: Node, cpu_share: float) -> int:

@@ -34,6 +34,7 @@ COMMANDS = (
         objections=objections_to_moving,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Moves all or some files of the VM to another volume while it keeps running.",
+        is_real_step=True,
     ),
 )
 

@@ -63,6 +63,7 @@ COMMANDS = (
         run=opens("features.vms.checkpoints.dialogs:take_snapshots", the_vms, place=OpenMode.BESIDE),
         reason=_why_not_take,
         explanation="Saves the state of the virtual machine so that you can return to it.",
+        is_real_step=True,
     ),
     Command(
         "vm.revert",
@@ -73,6 +74,7 @@ COMMANDS = (
         run=partial(_open_dialog, "revert"),
         reason=partial(_why_not, RevertVm),
         explanation="Returns the virtual machine to its last snapshot. The Snapshots tab shows all of them.",
+        is_real_step=True,
     ),
     Command(
         "vm.merge-snapshots",
@@ -83,6 +85,7 @@ COMMANDS = (
         run=partial(_open_dialog, "merge"),
         reason=_why_not_delete,
         explanation="Deletes a snapshot and merges its files, or resumes a merge that was canceled.",
+        is_real_step=True,
     ),
     Command(
         "vm.show-snapshots",

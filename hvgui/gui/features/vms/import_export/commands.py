@@ -76,6 +76,7 @@ FILE_COMMANDS = (
         reason=_why_not_import,
         changes=True,
         explanation="Makes new VMs from a VM, an export, an OVF or OVA file, or another hypervisor's list.",
+        is_real_step=True,
     ),
 )
 
@@ -102,6 +103,7 @@ COMMANDS = (
         reason=lambda context: "" if context.has_lab else tr("Open a lab first."),
         changes=True,
         explanation="Creates a virtual machine with a disk and a network adapter, and starts it.",
+        is_real_step=True,
     ),
     Command(
         "new-vm.from-template",
@@ -112,6 +114,7 @@ COMMANDS = (
         reason=_no_template,
         changes=True,
         explanation="Creates one or more virtual machines from a template.",
+        is_real_step=True,
     ),
     Command(
         "vm.generalise",
