@@ -21,7 +21,9 @@ def divide_answer(brief: Brief, max_figures: int = MAX_FIGURES) -> tuple[Brief, 
     while other_sentences and len(f"{line} {other_sentences[0]}") <= _LINE_CHARACTERS:
         line = f"{line} {other_sentences.pop(0)}"
     figures = _most_important(brief.figures, max_figures)
-    other_figures = Brief("", figures=tuple(figure for figure in brief.figures if figure not in figures))
+    # That there is none of something is worth no row.
+    others = (figure for figure in brief.figures if figure not in figures and figure.value != "0")
+    other_figures = Brief("", figures=tuple(others))
     rest = " ".join(filter(None, (*other_sentences, as_sentence(other_figures.figures_text))))
     rows = lines_of(brief.remarks)
     if rest:

@@ -43,7 +43,7 @@ class NodeHardware(ScrollArea):
         content = QWidget(self.viewport())
         self.processor_panel = self._processor_panel(content)
         storage = self._storage_panel(content)
-        content.setLayout(vbox((self.processor_panel, 1), storage, spring(0), margins=0, spacing=_GAP))
+        content.setLayout(vbox((self.processor_panel, 1), storage, margins=0, spacing=_GAP))
         self.set_content(content)
 
     def _processor_panel(self, parent: QWidget) -> Panel:
@@ -63,7 +63,7 @@ class NodeHardware(ScrollArea):
         self._storage_area = ScrollArea(panel, scrolls_sideways=False)
         self.storage = StorageBars(self._storage_area)
         self._storage_area.set_content(self.storage)
-        panel.setLayout(vbox(title, self._storage_area, margins=(9, 9, 9, 6), spacing=2))
+        panel.setLayout(vbox(title, self._storage_area, spring(), margins=(9, 9, 9, 6), spacing=2))
         return panel
 
     def _compare_slat(self) -> None:
