@@ -11,7 +11,8 @@ from hvgui.cli.terminal import BadInputError, print_error
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.files.atomic_write import write_files_atomically, write_text_atomically
-from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.permissions import Privacy, is_public
 from hvgui.exchange.files.replacing import KeptFileError, check_replaceable, if_forced
 from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import findings_of
@@ -49,6 +50,8 @@ def write_outputs(files: dict[Path, bytes], privacy: Privacy, *, overwrite: bool
     except OSError as error:
         path = error.filename2 or error.filename
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
+    for path in files:
+        warn_if_public(path, privacy)
 
 
 def write_report(path: Path, pieces: Iterable[str], privacy: Privacy, *, overwrite: bool) -> None:
@@ -57,6 +60,13 @@ def write_report(path: Path, pieces: Iterable[str], privacy: Privacy, *, overwri
         write_text_atomically(pieces, path, privacy, if_forced(overwrite))
     except OSError as error:
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
+    warn_if_public(path, privacy)
+
+
+def warn_if_public(path: Path, privacy: Privacy) -> None:
+    """Say so if a real cluster's data has gone into a file that everybody can read. A replaced file keeps its mode."""
+    if privacy is not Privacy.USUAL and is_public(path):
+        print_error(f"{path} has a real cluster's data, and everybody can read it. To end that, use chmod 600.")
 
 
 def _check(path: Path, *, overwrite: bool) -> None:
@@ -80,6 +90,8 @@ def write_lab(record: ClusterRecord, path: Path, *, seed: int, name: str, overwr
         write_new_lab(record, path, if_forced(overwrite), seed=seed, name=name)
     except LabError as error:
         raise BadInputError(str(error)) from None
+    if overwrite:
+        warn_if_public(path, privacy_of_cluster(Cluster(record)))
 
 
 def print_scenario_notes(scenario: Scenario) -> None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cli.files import check_outputs, print_scenario_notes
+from hvgui.cli.files import check_outputs, print_scenario_notes, warn_if_public
 from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.terminal import (
     EXIT_CODES,
@@ -33,6 +33,7 @@ from hvgui.cluster.results.time_range import format_time_range
 from hvgui.cluster.rules.knowledge.clients import counts_clients, reported_connections
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_clock, format_seconds, in_seconds, nanoseconds
+from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.replacing import Replaceable, if_forced
 from hvgui.lab.batch.rehearsal import Rehearsal
 from hvgui.lab.batch.rehearsal import rehearse as run_rehearsal
@@ -150,6 +151,7 @@ def run_rehearse(options: argparse.Namespace) -> int:
         rehearsal = _run(scenario, None)
     else:
         rehearsal = _run_and_save(scenario, options.lab, if_forced(options.force))
+        warn_if_public(options.lab, privacy_of_cluster(rehearsal.world.cluster))
     if options.json:
         print_json(_json_value(rehearsal, time.perf_counter() - started))
     else:

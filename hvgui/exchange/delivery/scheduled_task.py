@@ -23,7 +23,7 @@ class DailyTask(NamedTuple):
     account: str
     at: time
     is_elevated: bool = False
-    """Whether the task reads this computer, which needs an administrator's full rights."""
+    """Whether the task gets an administrator's full rights: to read this computer, or because the test had them."""
 
 
 def task_powershell(task: DailyTask) -> str:
@@ -38,6 +38,8 @@ def task_powershell(task: DailyTask) -> str:
     return steps(
         f"$action = New-ScheduledTaskAction {action}",
         f"$trigger = New-ScheduledTaskTrigger -Daily -At '{task.at:%H:%M}'",
+        # That start is in UTC, and would move by an hour when the clocks change. One without a zone is local.
+        f"$trigger.StartBoundary = (Get-Date -Hour {task.at.hour} -Minute {task.at.minute} -Second 0 -Format 's')",
         f"$limit = New-TimeSpan -Hours {_TIME_LIMIT_HOURS}",
         f"$settings = New-ScheduledTaskSettingsSet {settings} -ExecutionTimeLimit $limit",
         # A task without a stored password either has no network, or only runs while the user is signed in.

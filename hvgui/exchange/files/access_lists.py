@@ -27,6 +27,14 @@ def has_own_entries(descriptor: bytes) -> bool:
     return not flags_of_first & _INHERITED
 
 
+def only_for(user_sid: str) -> str:
+    """Return the SDDL of a file that belongs to a user, admits only the user and the system, and inherits nothing.
+
+    The files of an elevated process belong to Administrators. So "the owner" would lock the same user out later.
+    """
+    return f"O:{user_sid}D:P(A;;FA;;;{user_sid})(A;;FA;;;SY)"
+
+
 if sys.platform == "win32":
     import ctypes
     from ctypes import wintypes
@@ -35,8 +43,11 @@ if sys.platform == "win32":
     _ACCESS_LIST = 4
     _UNSUPPORTED = (1, 50)
     """The errors of a file system without access lists: ERROR_INVALID_FUNCTION and ERROR_NOT_SUPPORTED."""
-    _OWNER_ONLY = "D:P(A;;FA;;;OW)(A;;FA;;;SY)"
-    """Full access for the owner and the system, and nothing inherited."""
+    _TOKEN_QUERY = 8
+    _TOKEN_USER = 1
+    _TOKEN_USER_BYTES = 256
+    """A pointer, four bytes of attributes, and a SID of at most 68 bytes."""
+    _THIS_PROCESS = wintypes.HANDLE(-1)
     _advapi32 = ctypes.WinDLL("advapi32", use_last_error=True)
     _kernel32 = ctypes.WinDLL("kernel32", use_last_error=True)
 
@@ -51,15 +62,36 @@ if sys.platform == "win32":
                 _write(target, _OWNER, owner)
 
     def allow_only_owner(path: Path) -> None:
-        """Replace a file's access list with one that admits only its owner. Raises OSError."""
+        """Give a file to the user's account, with an access list that admits nobody else. Raises OSError."""
         address = ctypes.c_void_p()
         size = wintypes.ULONG()
         parse = _advapi32.ConvertStringSecurityDescriptorToSecurityDescriptorW
-        if not parse(_OWNER_ONLY, 1, ctypes.byref(address), ctypes.byref(size)):
+        if not parse(only_for(_user_sid()), 1, ctypes.byref(address), ctypes.byref(size)):
             raise ctypes.WinError(ctypes.get_last_error())
         descriptor = ctypes.string_at(address, size.value)
         _kernel32.LocalFree(address)
         _write(path, _ACCESS_LIST, descriptor)
+        with contextlib.suppress(OSError):  # A share may forbid this. The list alone admits the user.
+            _write(path, _OWNER, descriptor)
+
+    def _user_sid() -> str:
+        """Return the account of this process, such as S-1-5-21-1-2-3-1001, which elevation doesn't change."""
+        token = wintypes.HANDLE()
+        if not _advapi32.OpenProcessToken(_THIS_PROCESS, _TOKEN_QUERY, ctypes.byref(token)):
+            raise ctypes.WinError(ctypes.get_last_error())
+        try:
+            user = ctypes.create_string_buffer(_TOKEN_USER_BYTES)
+            size = wintypes.DWORD()
+            if not _advapi32.GetTokenInformation(token, _TOKEN_USER, user, len(user), ctypes.byref(size)):
+                raise ctypes.WinError(ctypes.get_last_error())
+        finally:
+            _kernel32.CloseHandle(token)
+        text = wintypes.LPWSTR()
+        if not _advapi32.ConvertSidToStringSidW(ctypes.c_void_p.from_buffer(user), ctypes.byref(text)):
+            raise ctypes.WinError(ctypes.get_last_error())
+        sid = text.value or ""
+        _kernel32.LocalFree(text)
+        return sid
 
     def _read(path: Path, part: int) -> bytes:
         """Return a part of a file's security descriptor, or nothing if its file system has none."""

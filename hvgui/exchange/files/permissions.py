@@ -57,6 +57,13 @@ def privacy_of(original: Path) -> Privacy:
     return Privacy.USUAL if original.stat().st_mode & stat.S_IROTH else Privacy.PRIVATE
 
 
+def is_public(path: Path) -> bool:
+    """Return whether a file's mode lets every user read it. Windows has no modes."""
+    with contextlib.suppress(OSError):
+        return sys.platform != "win32" and bool(path.stat().st_mode & stat.S_IROTH)
+    return False
+
+
 def copy_permissions(source: Path, target: Path) -> None:
     """Give a file another's mode, access list, extended attributes and, if the user may, owner. Raises OSError."""
     if sys.platform == "win32":

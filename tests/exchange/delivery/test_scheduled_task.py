@@ -22,5 +22,6 @@ def test_task_has_its_paths_as_text_and_the_settings_that_windows_gets_wrong() -
     ):
         assert f" -{setting} " in script
     assert " -Password $password " in script
+    assert "$trigger.StartBoundary = (Get-Date -Hour 6 -Minute 30 -Second 0 -Format 's')" in script, "It has no zone."
     assert "-RunLevel" not in script
     assert "-RunLevel Highest" in task_powershell(TASK._replace(is_elevated=True))

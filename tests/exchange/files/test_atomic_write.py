@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from hvgui.exchange.files.access_lists import has_own_entries
+from hvgui.exchange.files.access_lists import has_own_entries, only_for
 from hvgui.exchange.files.atomic_write import (
     atomic_write,
     empty_draft,
@@ -163,3 +163,8 @@ def test_access_list_is_its_own_when_protected_or_added_to(control: int, flags_o
     entry = struct.pack("<BBHI", 0, flags_of_first, 20, 0x1F01FF) + everyone
     access_list = struct.pack("<BBHHH", 2, 0, 28, 1, 0) + entry
     assert has_own_entries(header + access_list) is expected
+
+
+def test_secret_on_windows_names_the_account_and_not_the_owner() -> None:
+    sid = "S-1-5-21-1-2-3-1001"
+    assert only_for(sid) == f"O:{sid}D:P(A;;FA;;;{sid})(A;;FA;;;SY)"

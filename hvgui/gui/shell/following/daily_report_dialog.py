@@ -17,6 +17,7 @@ from hvgui.exchange.delivery.addresses import AddressError, read_addresses, save
 from hvgui.exchange.delivery.message import report_message
 from hvgui.exchange.delivery.scheduled_task import DailyTask, task_powershell
 from hvgui.exchange.files.file_status import path_exists
+from hvgui.exchange.inventory.own_rights import is_elevated
 from hvgui.exchange.reports.daily_report import DailyReport, body_lines
 from hvgui.gui.shell.new_instance import own_command
 from hvgui.gui.style.theme import set_tone
@@ -247,13 +248,12 @@ class DailyReportDialog(FormDialog):
             # The window's program would show an error in a box, which nobody is there to close.
             program = str(Path(program).with_name("hvgui-console.exe"))
         arguments = [*command.arguments, "--practice" if status.is_practice else self._session.entered_name]
-        arguments += ("--record", str(self._recording), "--notify", str(self._path))
+        arguments += ("--record", str(self._recording.absolute()), "--notify", str(self._path.absolute()))
         if self.only_news.value:
             arguments.append("--only-news")
         at = time(*divmod(round(60 * self.hour.value) % (24 * 60), 60))
-        return DailyTask(
-            self._recording.stem, program, arguments, command.folder, _own_account(), at, status.is_this_computer
-        )
+        needs_elevation = status.is_this_computer or bool(is_elevated())
+        return DailyTask(self._recording.stem, program, arguments, command.folder, _own_account(), at, needs_elevation)
 
 
 def _about_task() -> str:
