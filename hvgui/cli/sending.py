@@ -1,13 +1,14 @@
-"""The options that `hvgui report` and `hvgui follow` share: where to send, and which risks to keep quiet about."""
+"""What `hvgui report` and `hvgui follow` share: where to send, which risks to keep quiet about, and why they stop."""
 
 import argparse
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from hvgui.cli.terminal import BadInputError
+from hvgui.cli.terminal import BadInputError, OutputError
 
 if TYPE_CHECKING:
-    from hvgui.exchange.delivery.recipients import Recipient
+    from hvgui.exchange.delivery.backlog import Addressee
     from hvgui.lab.daily.risks import LabRisks
 
 
@@ -17,7 +18,7 @@ def add_sending_arguments(parser: argparse.ArgumentParser, sent: str) -> None:
     parser.add_argument("--risks", type=Path, metavar="LAB", help="keep quiet about the risks accepted in this lab")
 
 
-def read_recipients(path: Path | None) -> list[Recipient]:
+def read_recipients(path: Path | None) -> list[Addressee]:
     """Return the recipients of `--notify`. Without it, Apprise isn't even imported. Raises BadInputError."""
     if path is None:
         return []
@@ -28,6 +29,46 @@ def read_recipients(path: Path | None) -> list[Recipient]:
         return recipients_of(path)
     except AddressError as error:
         raise BadInputError(str(error)) from None
+
+
+def mistakes_among(recipients: Sequence[Addressee]) -> list[str]:
+    """Return what is wrong with the bad lines, which stop no other address."""
+    from hvgui.exchange.delivery.backlog import BadLine
+
+    return [recipient.why for recipient in recipients if isinstance(recipient, BadLine)]
+
+
+def kept_path(options: argparse.Namespace, suffix: str) -> Path:
+    """Return a file that keeps what was sent: beside the recording, or else beside the addresses."""
+    from hvgui.cluster.values.names import as_file_name
+    from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
+
+    if options.record is not None and options.record.suffix.lower() == RECORDING_SUFFIX:
+        return Path(f"{options.record}-{suffix}")
+    return Path(f"{options.notify}-{as_file_name(entered_name(options)).casefold()}-{suffix}")
+
+
+def entered_name(options: argparse.Namespace) -> str:
+    """Return what a message calls the cluster before it has been read."""
+    return Path(options.cluster or "").name or "Practice cluster"
+
+
+def cause_of_stop(error: Exception) -> str:
+    """Return the sentence for whatever ends a command. Empty: its end was ordered, by closing its pipe."""
+    match error:
+        case BrokenPipeError():
+            return ""
+        case BadInputError():
+            sentence = str(error)
+            # The terminal has `hvgui:` before it. The first word may be a file's name, though.
+            return sentence[0].upper() + sentence[1:] if sentence.partition(" ")[0].isalpha() else sentence
+        case MemoryError():
+            return "There isn't enough free memory."
+        case OutputError():
+            return f"Can't write the output: {error}."
+        case OSError(strerror=str(reason)):
+            return f"Can't use {error.filename or 'a file'}: {reason.lower()}."
+    return f"There was an internal error ({type(error).__name__}: {error})."
 
 
 def read_risks(path: Path | None) -> LabRisks | None:

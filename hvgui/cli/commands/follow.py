@@ -9,11 +9,11 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import wait
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from hvgui.cli.sending import add_sending_arguments, read_recipients, read_risks
+from hvgui.cli.sending import add_sending_arguments, read_risks
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -28,12 +28,10 @@ from hvgui.cli.terminal import (
 )
 
 if TYPE_CHECKING:
+    from hvgui.cli.alerting import Alerting
     from hvgui.exchange.recording.source import ReadingSource
-    from hvgui.real_cluster.following.alert_outbox import AlertOutbox
-    from hvgui.real_cluster.following.alerts import Alerts
     from hvgui.real_cluster.following.follower import Update
 
-RECORDING_SUFFIX = ".hvrec"
 _POLL_SECONDS = 0.25
 _MAX_WAITING_READINGS = 200
 """How many readings are queued while the output is blocked. Further ones aren't printed, so recording continues."""
@@ -88,6 +86,18 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run_follow(options: argparse.Namespace) -> int:
     """Follow until the time is over or a signal comes. Raises BadInputError if the cluster can't be read at all."""
+    if options.notify is None or options.check:
+        return _follow(options, None)
+    from hvgui.cli.alerting import Alerting
+
+    with Alerting(options) as alerting:
+        code = _follow(options, alerting)
+    if code == INTERRUPTED:
+        return code
+    return alerting.exit_code() or code
+
+
+def _follow(options: argparse.Namespace, alerting: Alerting | None) -> int:
     if (options.cluster is not None) == options.practice:
         raise BadInputError("enter either the name of a cluster or --practice.")
     if options.fail and not (options.practice and options.check):
@@ -104,19 +114,12 @@ def run_follow(options: argparse.Namespace) -> int:
         raise BadInputError("--risks only applies to alerts. Add --notify, or leave it out.")
     with _deferred_signals() as signals:
         with closing(_Following(source_of(options.cluster), options.record, as_json=options.json)) as following:
-            if options.notify is not None:
-                following.send_alerts(options.notify, options.risks, _alerted_path(options))
+            if alerting is not None:
+                following.send_alerts(alerting, options.risks)
             following.run(math.inf if options.seconds is None else options.seconds, signals)
+        if alerting is not None:
+            alerting.deliver_the_rest()
         return INTERRUPTED if signal.SIGINT in signals else following.exit_code()
-
-
-def _alerted_path(options: argparse.Namespace) -> Path:
-    """Return the file that keeps what was sent: beside the recording, or else beside the addresses."""
-    from hvgui.cluster.values.names import as_file_name
-
-    if options.record is not None:
-        return Path(f"{options.record}-alerted")
-    return Path(f"{options.notify}-{as_file_name(options.cluster or 'Practice cluster').casefold()}-alerted")
 
 
 def _check_connection(options: argparse.Namespace) -> int:
@@ -132,6 +135,7 @@ def _check_connection(options: argparse.Namespace) -> int:
 def check_recording(path: Path) -> None:
     """Find the most common mistakes before the first reading, which can take minutes. Raises BadInputError."""
     from hvgui.cli.files import check_output
+    from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
 
     if path.suffix.lower() != RECORDING_SUFFIX:
         raise BadInputError(f"Can't record to {path}. Enter a file name that ends with {RECORDING_SUFFIX}.")
@@ -198,29 +202,12 @@ class _Following:
         self._troubles: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._session = FollowedSession(source, recording, listener=self._on_update)
         self._session.board.on_trouble = self._troubles.put
-        self._alerts: Alerts | None = None
-        self._outbox: AlertOutbox | None = None
-        self._closing = ExitStack()
+        self._alerting: Alerting | None = None
 
-    def send_alerts(self, addresses: Path, risks_lab: Path | None, alerted: Path) -> None:
-        """Have alerts sent from `run` on. `alerted` keeps what was sent. Raises BadInputError."""
-        from hvgui.exchange.files.file_lock import FileLock
-        from hvgui.real_cluster.following.alert_outbox import AlertOutbox
-        from hvgui.real_cluster.following.alerts import Alerts
-
-        recipients = read_recipients(addresses)
-        risks = read_risks(risks_lab)
-        lock = FileLock.taken(Path(f"{alerted}-lock"))
-        if lock is None:
-            raise BadInputError(
-                f"Can't keep the alerts in {alerted}. Stop any other hvgui that sends them, and check that its folder "
-                "can be written."
-            )
-        self._closing.callback(lock.release)
-        self._outbox = AlertOutbox(alerted, recipients, self._troubles.put)
-        self._alerts = Alerts(self._session, self._outbox, risks)
-        self._outbox.start()
-        self._closing.callback(self._outbox.close)
+    def send_alerts(self, alerting: Alerting, risks_lab: Path | None) -> None:
+        """Have alerts sent from `run` on. Raises BadInputError."""
+        alerting.watch(self._session, read_risks(risks_lab))
+        self._alerting = alerting
 
     def run(self, seconds: float, signals: list[int]) -> None:
         """Connect, and print until `seconds` after the first reading, or until `signals` has an entry."""
@@ -248,21 +235,15 @@ class _Following:
                 text = status.trouble or status.progress_text or status.cluster
                 bar.reached(status.progress_fraction or 0.0, 1.0, text)
         if connected.done() and (error := connected.exception()) is not None:
-            self._session.close()
-            if self._alerts is not None:
-                self._alerts.note_failure(str(error))
             raise BadInputError(str(error))
 
     def close(self) -> None:
-        """Stop following, close the recording, and deliver the alerts that are left."""
+        """Stop following, and close the recording."""
         self._session.close()
-        self._closing.close()
 
     def exit_code(self) -> int:
         """Return SUCCESS if the cluster was answering at the end and the recording, if any, is usable. Else FAILURE."""
         status = self._session.following
-        if self._outbox is not None and self._outbox.has_waiting:
-            return FAILURE
         if status.recording is not None and self._is_partial and status.why_settings_unread:
             return FAILURE
         if status.is_connected and not status.why_not_recording:
@@ -293,6 +274,8 @@ class _Following:
         """Print any trouble and the next queued reading. Return False if none arrived within `wait_seconds`."""
         while not self._troubles.empty():
             print_error(self._troubles.get())
+        if self._alerting is not None:
+            self._alerting.tell_troubles()
         try:
             output = self._waiting.get(timeout=wait_seconds)
         except queue.Empty:

@@ -9,40 +9,46 @@ from contextlib import ExitStack
 from datetime import datetime
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from hvgui.cli.commands.follow import check_recording, source_of
 from hvgui.cli.files import check_outputs, write_outputs
-from hvgui.cli.sending import add_sending_arguments, read_recipients, read_risks
+from hvgui.cli.sending import (
+    add_sending_arguments,
+    cause_of_stop,
+    entered_name,
+    kept_path,
+    mistakes_among,
+    read_recipients,
+    read_risks,
+)
 from hvgui.cli.terminal import (
+    BAD_INPUT,
     EXIT_CODES,
     FAILURE,
     SUCCESS,
     BadInputError,
+    flush,
     print_error,
     print_json,
     print_lines,
     progress,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.building.sample_catalog import sample_named
-from hvgui.exchange.delivery.message import report_message
+from hvgui.exchange.delivery.backlog import Addressee, for_each_at_once
+from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import FileKind, kind_of, unsupported_file_message
 from hvgui.exchange.recording.locks import HeldByReportError, report_lock
-from hvgui.exchange.reports.daily_report import DailyReport, body_lines, daily_html, for_programs
-from hvgui.lab.attention.told import Told
+from hvgui.exchange.reports.daily_report import body_lines, daily_html, for_programs
+from hvgui.lab.daily.mailing import Mailing
 from hvgui.lab.daily.morning import Morning, UnreadMorning, morning_of
-from hvgui.lab.daily.news import telling_of
 from hvgui.lab.daily.risks import LabRisks
-from hvgui.lab.daily.told import TERMINAL, load_readers, reported_path, save_kept
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.inventory_source import record_inventory
 from hvgui.real_cluster.following.one_reading import todays_reading
-
-if TYPE_CHECKING:
-    from hvgui.exchange.delivery.recipients import Recipient
 
 _FILE_SUFFIXES = (".json", ".hvrec", ".hvlab", ".toml")
 _LOCK_SECONDS = 0.5
@@ -89,19 +95,35 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
 
 def run_report(options: argparse.Namespace) -> int:
     """Report on a cluster. Returns 1 if it couldn't be read, or a delivery has failed. Raises BadInputError."""
-    _check_options(options)
     recipients = read_recipients(options.notify)
+    try:
+        code = _report(options, recipients)
+        flush()
+    except Exception as error:
+        if cause := cause_of_stop(error):
+            _send_stop(entered_name(options), cause, recipients)
+        raise
+    return BAD_INPUT if mistakes_among(recipients) else code
+
+
+def _send_stop(cluster: str, cause: str, recipients: Sequence[Addressee]) -> None:
+    """Nobody reads a scheduled task's errors, and with --only-news, silence means that all is well."""
+    lines = (cause, "Until that is mended, a morning without a report doesn't mean that all is well.")
+    message = Message(f"{cluster}: The report has failed", lines, Rating.BAD)
+    for failure in filter(None, for_each_at_once(recipients, lambda recipient: recipient.deliver(message))):
+        print_error(failure)
+
+
+def _report(options: argparse.Namespace, recipients: Sequence[Addressee]) -> int:
+    _check_options(options)
     risks = read_risks(options.risks)
     with ExitStack() as locks:
-        readers: dict[str, Told] = {}
         if options.record is not None:
             _wait_for_lock(options.record, locks)
-            readers = load_readers(options.record)
+        mailing = Mailing(recipients, options.record, kept_path(options, "undelivered") if recipients else None)
         morning, now_ms = _read(options, risks)
-        report, troubles = _tell(morning, now_ms, readers, recipients, only_news=options.only_news)
-        undelivered = list(troubles)
-        if options.record is not None and (why := save_kept(reported_path(options.record), readers)):
-            troubles.append(why)
+        report, undelivered, why_unsaved = mailing.tell(morning, now_ms, only_news=options.only_news)
+    troubles = list(filter(None, dict.fromkeys((*undelivered, *mistakes_among(recipients), why_unsaved))))
     privacy = privacy_of_cluster(morning.cluster) if isinstance(morning, Morning) else Privacy.PRIVATE
     for trouble in troubles:
         print_error(trouble)
@@ -179,34 +201,6 @@ def _read(options: argparse.Namespace, risks: LabRisks | None) -> tuple[Morning 
                 return (check(str(reading)) if isinstance(reading, Path) else reading), source.now_ms()
         except (LabError, InventoryError) as error:
             raise BadInputError(str(error)) from None
-
-
-def _tell(
-    morning: Morning | UnreadMorning,
-    now_ms: int,
-    readers: dict[str, Told],
-    recipients: Sequence[Recipient],
-    *,
-    only_news: bool,
-) -> tuple[DailyReport, list[str]]:
-    """Send each recipient its own news, and update `readers`. Return the report to print, and the failures.
-
-    That's the report of the recipient who knew least. A new one begins where the terminal stands.
-    """
-    on_terminal = readers.get(TERMINAL, Told())
-    known = [readers.get(recipient.key, on_terminal) for recipient in recipients]
-    printed = telling_of(morning, min(known, key=lambda told: told.until_ms or 0, default=on_terminal), now_ms).report
-    failures = []
-    for recipient, told in zip(recipients, known, strict=True):
-        report, if_delivered, if_undelivered = telling_of(morning, told, now_ms)
-        readers[recipient.key] = if_delivered
-        if only_news and not report.has_news:
-            continue
-        if why := recipient.deliver(report_message(report)):
-            readers[recipient.key] = if_undelivered
-            failures.append(why)
-    readers[TERMINAL] = telling_of(morning, on_terminal, now_ms).if_delivered
-    return printed, failures
 
 
 def _unused_page(beside: Path) -> Path:

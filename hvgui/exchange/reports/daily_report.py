@@ -1,6 +1,7 @@
 """The daily report: one page whose first line is the answer. `lab/daily` fills it, and here it becomes text or HTML."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
 import msgspec
@@ -39,6 +40,14 @@ class Section(NamedTuple):
     lines: Sequence[ReportLine]
 
 
+class MarkedLine(NamedTuple):
+    """A line of the report's text."""
+
+    text: str
+    is_news: bool
+    """Whether the line counts as told afterward, so that no later report repeats it."""
+
+
 class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
     """How a cluster is, and what has changed for one reader. A cluster that wasn't read only has `why_unread`."""
 
@@ -63,21 +72,24 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
     """The one that runs out first comes first."""
     remaining: tuple[ReportLine, ...] = ()
     may_be_critical: bool = False
+    is_first: bool = False
+    """Whether the reader had no earlier report, so that what is open is news too."""
 
-    def sections(self) -> list[Section]:
+    def sections(self, *, keeps_all_news: bool = False) -> list[Section]:
         """Return the parts of the page that have something to say, with long lists cut short."""
+        cut = partial(_first, keeps_all_news=keeps_all_news)
         node_failure = [self.node_failure] if self.node_failure else []
         is_quiet = len(self.incidents) == 1 and self.incidents[0].rating is Rating.GOOD
         all_right = [*(self.incidents if is_quiet else ()), *_good(node_failure), *self._healthy_volumes()]
         sections = (
-            Section("New", _first(self.new, "See hvgui health.")),
-            Section("Who was down", [] if is_quiet else _first(self.incidents, "See hvgui incidents.")),
+            Section("New", cut(self.new, "See hvgui health.")),
+            Section("Who was down", [] if is_quiet else cut(self.incidents, "See hvgui incidents.")),
             Section("Patch night", [self.patch_night] if self.patch_night else []),
-            Section("Still open" if self.new or self.gone else "Open", _first(self.remaining, "See hvgui health.")),
-            Section("Gone", _first(self.gone, "")),
+            Section("Still open" if self.new or self.gone else "Open", cut(self.remaining, "See hvgui health.")),
+            Section("Gone", cut(self.gone, "")),
             Section("Changed", self.changes),
             Section("If a node fails", _not_good(node_failure)),
-            Section("Volumes", _first(_not_good(self.volumes), "")),
+            Section("Volumes", cut(_not_good(self.volumes), "")),
             Section("All right", all_right),
         )
         return [section for section in sections if section.lines]
@@ -103,19 +115,29 @@ def _not_good(lines: Sequence[ReportLine]) -> list[ReportLine]:
     return [line for line in lines if line.rating is not Rating.GOOD]
 
 
-def _first(lines: Sequence[ReportLine], advice: str) -> Sequence[ReportLine]:
-    count = _MAX_LINES_OF_A_SECTION
-    if len(lines) <= count + 1:
+def _first(lines: Sequence[ReportLine], advice: str, *, keeps_all_news: bool) -> Sequence[ReportLine]:
+    kept = [line for row, line in enumerate(lines) if row < _MAX_LINES_OF_A_SECTION or (keeps_all_news and line.is_new)]
+    if len(lines) <= len(kept) + 1:
         return lines
-    return [*lines[:count], ReportLine(f"There are {len(lines) - count:,} more.", Rating.UNKNOWN, detail=advice)]
+    return [*kept, ReportLine(f"There are {len(lines) - len(kept):,} more.", Rating.UNKNOWN, detail=advice)]
+
+
+def marked_lines(report: DailyReport, *, keeps_all_news: bool = False) -> Iterator[MarkedLine]:
+    """Generate the text that follows the answer."""
+
+    def is_news(line: ReportLine) -> bool:
+        return line.is_new or (report.is_first and line in report.remaining)
+
+    yield from (MarkedLine(remark, is_news=True) for remark in report.remarks)
+    for section in report.sections(keeps_all_news=keeps_all_news):
+        has_news = any(map(is_news, section.lines))
+        yield from (MarkedLine(text, has_news) for text in ("", f"{section.title}:"))
+        yield from (MarkedLine(f"  {line.sentence}", is_news(line)) for line in section.lines)
 
 
 def body_lines(report: DailyReport) -> Iterator[str]:
-    """Generate the text that follows the answer."""
-    yield from report.remarks
-    for section in report.sections():
-        yield from ("", f"{section.title}:")
-        yield from (f"  {line.sentence}" for line in section.lines)
+    """Generate the text that follows the answer, for a screen."""
+    return (line.text for line in marked_lines(report))
 
 
 def daily_html(report: DailyReport) -> str:

@@ -47,6 +47,10 @@ class Alerted(msgspec.Struct, frozen=True):
     told: Told = Told()
     absences: Absences = Absences()
 
+    def after_failed_start(self) -> Alerted:
+        """Return what the readers know once they have heard that following has stopped. Its return is news then."""
+        return replace(self, told=news_for(OF_ALERTS, self.told, Present(0, is_read=False)).told)
+
 
 class AlertTopic(enum.Enum):
     """What an alert is about."""
@@ -116,12 +120,6 @@ class AlertWatch:
         self._down = down
         absences = self.alerted.absences.after_poll(nodes, vms, self._in_ms(now_ns), restarting)
         self.alerted = replace(self.alerted, absences=absences)
-
-    def of_failed_start(self, why: str) -> list[Alert]:
-        """Tell once that following couldn't begin, unless it never has: whoever tries it first sees the error."""
-        if self.alerted.told.first_ms is None or not self._ask(Present(0, is_read=False)).is_unread:
-            return []
-        return [Alert(AlertTopic.CONNECTION, Message("It can't be followed", (why,), Rating.BAD))]
 
     def due(self, status: FollowingStatus, alarms: Sequence[Alarm], now_ns: int) -> list[Alert]:
         """Return the alerts that are due, and count them as told. `alarms`: those of this session's patch nights."""

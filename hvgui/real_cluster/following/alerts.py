@@ -10,9 +10,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.calendar import MINUTE_NS, format_date
+from hvgui.exchange.delivery.message import Message
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import first_look
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.real_cluster.following.alert_outbox import AlertOutbox
 from hvgui.real_cluster.following.alert_watch import Alert, AlertWatch
 from hvgui.real_cluster.following.follower import Update
@@ -39,11 +41,6 @@ class Alerts:
         session.finds_incidents = True
         session.on_update = self._on_update
         session.on_tick = self._tick
-
-    def note_failure(self, why: str) -> None:
-        """Tell that following couldn't begin."""
-        if alerts := self._watch.of_failed_start(why):
-            self._post(alerts)
 
     def _on_update(self, update: Update) -> None:
         self._has_changed |= bool(update.happenings)
@@ -90,10 +87,8 @@ class Alerts:
         return risks.accepted
 
     def _post(self, alerts: Sequence[Alert]) -> None:
-        status = self._session.following
-        name = f"{status.cluster} (simulated)" if status.is_practice else status.cluster
-        named = [replace(alert.message, subject=f"{name}: {alert.message.subject}") for alert in alerts]
-        self._outbox.post(named, self._watch.alerted)
+        name = self._outbox.cluster = name_in_subjects(self._session.following)
+        self._outbox.post([named(name, alert.message) for alert in alerts], self._watch.alerted)
 
     def _in_ms(self, time_ns: int) -> int:
         return self._session.present.window_clock.in_ms(time_ns)
@@ -102,6 +97,16 @@ class Alerts:
         """An alert may be delivered or read much later, so each time has its day."""
         moment = self._session.present.window_clock.moment(self._in_ms(time_ns))
         return f"{moment:%H:%M} on {format_date(moment.date())}"
+
+
+def name_in_subjects(status: FollowingStatus) -> str:
+    """Return what each alert's subject begins with."""
+    return f"{status.cluster} (simulated)" if status.is_practice else status.cluster
+
+
+def named(cluster: str, message: Message) -> Message:
+    """Return an alert whose subject says which cluster it's about."""
+    return replace(message, subject=f"{cluster}: {message.subject}")
 
 
 def _look_at(record: ClusterRecord, accepted: AcceptedRisks, time_ns: int) -> tuple[Cluster, HealthReport]:

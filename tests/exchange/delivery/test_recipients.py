@@ -1,15 +1,21 @@
 """Addresses are checked, and messages reach a mail server and a web server on this computer as plain text."""
 
 import io
+import json
 import logging
+import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.addresses import AddressError
+from hvgui.exchange.delivery.backlog import BadLine
+from hvgui.exchange.delivery.mail_account import Encryption, MailAccount
 from hvgui.exchange.delivery.message import Message
-from hvgui.exchange.delivery.recipients import Recipient, recipients_in, recipients_of
+from hvgui.exchange.delivery.recipients import Recipient, addressees_in, recipients_in, recipients_of
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer, trusted_context
 
 NAME = "<at>Zoë</at> *x* [a](b) &amp; @everyone"
@@ -18,7 +24,8 @@ MESSAGE = Message(f"OFFICE: {NAME} failed\r\nBcc: x@example.com", (f"{NAME} is d
 
 
 @pytest.fixture(autouse=True)
-def _without_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
+def _without_proxy_or_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("apprise.NotifyBase.request_rate_per_sec", 0)
     monkeypatch.setenv("no_proxy", HOST)
 
 
@@ -35,17 +42,17 @@ def test_mail_has_names_as_text_and_the_page_attached() -> None:
 
 @pytest.mark.thorough
 def test_card_has_names_as_text_and_fits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    long = Message(MESSAGE.subject, MESSAGE.lines * 100, Rating.BAD, MESSAGE.page)
+    long = Message(MESSAGE.subject, tuple(f"LARK-HV{row} (C:\\Ü_1) is down." for row in range(400)), Rating.BAD)
     with WebServer().running(trusted_context(tmp_path, monkeypatch)) as server:
+        monkeypatch.delenv("REQUESTS_CA_BUNDLE")  # Only the system's certificates have it.
         assert Recipient(f"workflows://{HOST}:{server.port}/flow/{SECRET}", 1).deliver(long) == ""
-    (post,) = server.posts
-    card = post["attachments"][0]["content"]
-    (block,) = card["body"]  # No picture from the internet, and no title, which Apprise wouldn't escape
-    assert "entities" not in card["msteams"]
-    assert block["text"].startswith("OFFICE: \\<at\\>Zoë\\</at\\> \\*x\\* \\[a\\]\\(b\\)")
+    cards = [post["attachments"][0]["content"] for post in server.posts]
+    (block,) = cards[0]["body"]  # No picture from the internet, and no title, which Apprise wouldn't escape
+    assert "entities" not in cards[0]["msteams"]
     assert "@everyone" not in block["text"]
-    assert 900 < len(block["text"]) <= 1000
-    assert block["text"].endswith("into this message\\.")
+    lines = [line for card in cards for line in card["body"][0]["text"].split("\n\n")[1:]]
+    assert (len(cards), lines) == (2, list(long.lines))
+    assert all(len(json.dumps(post)) < 14_000 for post in server.posts)
 
 
 @pytest.mark.thorough
@@ -113,11 +120,130 @@ def test_web_server_that_is_down_slow_or_refuses_fails_without_the_token(caplog,
     assert SECRET not in f"{failures} {log.getvalue()} {capfd.readouterr()}"
 
 
-def test_mail_server_that_is_down_slow_or_refuses_fails() -> None:
+def test_failure_of_a_mail_names_the_connection_the_message_or_the_mailbox() -> None:
     server = MailServer()
-    assert Recipient(server.address, 1).deliver(MESSAGE)
-    server.refuses = True
+    ann, bob = recipients_in(server.address_of("ann@example.com", "bob@example.com"))
+    assert "there is no connection" in ann.deliver(MESSAGE)
+    server.unknown.add("bob@example.com")
     with server.running():
-        assert Recipient(server.address, 1).deliver(MESSAGE)
+        assert ann.deliver(MESSAGE) == ""
+        refusal = bob.deliver(MESSAGE)
+        server.refuses = True
+        assert "refused the message with error 554" in ann.deliver(MESSAGE)
+    assert refusal.startswith("Can't deliver to mailbox 2 of the address in line 1 (E-Mail) because its server has ")
+    assert "that mailbox with error 550" in refusal
+    assert "bob" not in refusal
     with WebServer().running() as mute:  # It waits for a request, and so never greets.
-        assert Recipient(f"mailto://{HOST}:{mute.port}?from=a@example.com&cto=0.05", 1).deliver(MESSAGE)
+        slow = Recipient(f"mailto://{HOST}:{mute.port}?from=a@example.com&cto=0.05", 1)
+        assert "the connection has timed out" in slow.deliver(MESSAGE)
+
+
+@pytest.mark.thorough
+@pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
+def test_form_signs_in_with_any_password_and_failures_name_login_or_certificate(tmp_path, monkeypatch, caplog) -> None:
+    caplog.set_level(logging.CRITICAL, "mail.log")
+    server = MailServer()
+    form = MailAccount(HOST, server.port, Encryption.STARTTLS, "", "", "hv@example.com", "o'neil+hv@example.com")
+    logins = [("hv@example.com", "a@b:c/d#e?f&g=h"), ("CORP\\hv", " %41 + \\;,"), ("zoë", "pä§€"), ("hv", "::@@")]
+    with server.running(trusted_context(tmp_path, monkeypatch)), WebServer().running() as plain:
+        for account, password in logins:
+            (recipient,) = recipients_in(form._replace(account=account, password=password).address())
+            assert recipient.deliver(MESSAGE) == ""
+        assert list(zip(server.accounts, server.passwords, strict=True)) == [tuple(map(str.encode, x)) for x in logins]
+        assert len(server.mails_to(form.recipients)) == len(logins)
+        server.takes_login = False
+        assert "the login was refused with error 535" in recipient.deliver(MESSAGE)
+        assert "couldn't be encrypted" in Recipient(f"jsons://{HOST}:{plain.port}", 1).deliver(MESSAGE)
+    other_folder = tmp_path / "other"
+    other_folder.mkdir()
+    untrusted = trusted_context(other_folder, monkeypatch)
+    trusted_context(tmp_path, monkeypatch)
+    with server.running(untrusted), WebServer().running(untrusted) as web:
+        for distrusting in (recipient, Recipient(f"jsons://{HOST}:{web.port}", 1)):
+            assert "certificate isn't trusted" in distrusting.deliver(MESSAGE)
+
+
+@pytest.mark.parametrize(
+    ("change", "why"),
+    [
+        ({}, ""),
+        ({"server": "mail.example.com:25"}, "without a port"),
+        ({"account": ""}, "Enter the account"),
+        ({"password": ""}, "Enter the password"),
+        ({"encryption": Encryption.NONE}, "unencrypted"),
+        ({"sender": "hv"}, "sender"),
+        ({"recipients": "ann@example.com, bob"}, "recipients"),
+    ],
+)
+def test_form_says_what_is_missing(change: dict, why: str) -> None:
+    form = MailAccount("gmail.com", 465, Encryption.TLS, "hv", SECRET, "hv@example.com", "a@example.com;b@example.com")
+    sentence = form._replace(**change).why_incomplete()
+    assert (why in sentence, bool(why)) == (True, bool(sentence))
+    assert len(recipients_in(form.address())) == 2
+
+
+@pytest.mark.parametrize(
+    ("address", "rule"),
+    [
+        *((f"mailtos://hv:{SECRET}{sign}x@{HOST}?from=a@example.com", "write @ as %40") for sign in "@:/?#"),
+        (f"mailtos://hv@example.com:{SECRET}@{HOST}?from=a@example.com", "write @ as %40"),
+        (f"mailtos://hv:123/{SECRET}@{HOST}:587?from=a@example.com", "/ as %2F"),
+        (f"ntfys://hv:{SECRET}@x@{HOST}/topic", "write @ as %40"),
+        (f"mailtos://{HOST}?from=a@example.com&user=hv&pass=x&{SECRET}", "write & as %26"),
+        (f"mailto://{HOST}?from=a@example.com&to=b@example.com&To=c@example.com", "second to="),
+        (f"mailto://{HOST}?from=a@example.com&too=b@example.com", "unknown option"),
+        (f"mailto://{HOST}?from=a@example.com&to=b@example.com,carl", "isn't a mailbox"),
+        (f"mailto://{HOST}?from=a@example.com&to=b@example.com&cc=carl", "isn't a mailbox"),
+    ],
+)
+def test_address_that_would_be_misread_is_refused_with_the_rule(address: str, rule: str) -> None:
+    with pytest.raises(AddressError, match=rule) as refusal:
+        recipients_in(address)
+    assert SECRET not in str(refusal.value)
+
+
+@pytest.mark.parametrize(
+    ("address", "count"),
+    [
+        (f"mailto://{HOST}?from=a@example.com", 1),
+        (f"mailto://{HOST}:25/b@example.com/c@example.com?from=a@example.com", 2),
+        (
+            f"mailto://{HOST}?from=a@example.com&to=Bo <b@example.com>&cc=B@example.com,c@example.com&bcc=d@a.org",
+            3,
+        ),
+        ("azure://a@example.com/tenant/ab-cd-ef-gh/secret/b@example.com/c@example.com", 2),
+        (f"ntfy://{HOST}/one/two", 2),
+        ("tgram://123456789:abcdefg_hijklmnop/@channel", 1),
+        (f"json://{HOST}:80/a@b?-to=x", 1),
+    ],
+)
+def test_each_mailbox_or_channel_is_a_recipient(address: str, count: int) -> None:
+    assert len({recipient.key for recipient in recipients_in(address)}) == count
+
+
+def test_mistake_leaves_the_other_lines_and_mailboxes() -> None:
+    text = f"nonsense\nmailto://{HOST}?from=a@example.com&to=b@example.com,carl\njson://{HOST}"
+    assert [type(one) for one in addressees_in(text)] == [BadLine, Recipient, BadLine, Recipient]
+
+
+def keys_of(password: str) -> list[str]:
+    login = f"hv:{password}@{HOST}"
+    lines = (
+        f"mailtos://{login}?from=a@example.com&cc=b@example.com,c@example.com,d@example.com",
+        f"ntfys://{login}/one/two",
+        f"jsons://{HOST}?user=hv&pass={password}",
+    )
+    return [recipient.key for recipient in recipients_in("\n".join(lines))]
+
+
+def test_key_leaves_out_the_password() -> None:
+    assert keys_of("one") == keys_of("another")
+
+
+@pytest.mark.thorough
+def test_key_is_the_same_in_every_process() -> None:
+    program = f"from {__name__} import keys_of; print(*keys_of('one'))"
+    for seed in "12":
+        variables = os.environ | {"PYTHONHASHSEED": seed}
+        printed = subprocess.check_output([sys.executable, "-c", program], env=variables, text=True)
+        assert printed.split() == keys_of("one")

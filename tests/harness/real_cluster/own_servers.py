@@ -48,6 +48,12 @@ class MailServer:
         self.mails: list[EmailMessage] = []
         self.passwords: list[bytes] = []
         self.refuses = False
+        self.unknown: set[str] = set()
+        """The mailboxes that are refused."""
+        self.stalled: set[str] = set()
+        """The mailboxes whose mail is taken without an answer, for as long as they are in here."""
+        self.takes_login = True
+        self.accounts: list[bytes] = []
 
     @property
     def address(self) -> str:
@@ -64,15 +70,30 @@ class MailServer:
         (attachment,) = self.mails[number].iter_attachments()
         return attachment.get_payload(decode=True).decode()
 
+    def address_of(self, *mailboxes: str) -> str:
+        return self.address.replace("admins@example.com", ",".join(mailboxes))
+
+    def mails_to(self, mailbox: str) -> list[EmailMessage]:
+        return [mail for mail in self.mails if mail["To"] == mailbox]
+
+    async def handle_RCPT(self, _server, _session, envelope, mailbox: str, _options) -> str:
+        if mailbox in self.unknown:
+            return f"550 There is no {mailbox}"
+        envelope.rcpt_tos.append(mailbox)
+        return "250 OK"
+
     async def handle_DATA(self, _server, _session, envelope) -> str:
         if self.refuses:
             return "554 Refused"
         self.mails.append(message_from_bytes(envelope.content, policy=policy.default))
+        while not self.stalled.isdisjoint(envelope.rcpt_tos):
+            await asyncio.sleep(0.01)
         return "250 OK"
 
     def _sign_in(self, _server, _session, _envelope, _mechanism, login) -> AuthResult:
         self.passwords.append(login.password)
-        return AuthResult(success=True)
+        self.accounts.append(login.login)
+        return AuthResult(success=self.takes_login, handled=False)
 
     @contextmanager
     def running(self, tls: ssl.SSLContext | None = None) -> Iterator[MailServer]:

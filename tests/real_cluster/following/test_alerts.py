@@ -46,7 +46,7 @@ class Following:
         self.session = FollowedSession(self.source, self.recording, listener=lambda _: None)
         self.session.board.on_trouble = self.troubles.append
         self.outbox = AlertOutbox(self._alerted, [Recipient(self.web.address, 1)], self.troubles.append)
-        self.alerts = Alerts(self.session, self.outbox, self.risks)
+        Alerts(self.session, self.outbox, self.risks)
         self.session.work()
 
     def told_in(self, seconds: int, every: int = 15) -> list[str]:
@@ -114,15 +114,11 @@ def test_connection_is_lost_after_two_minutes(following: Following) -> None:
         assert following.told_in(300) == ["The connection is back"] * len(told)
 
 
-def test_restart_that_can_not_connect_is_told_once(following: Following) -> None:
+def test_return_after_a_failed_start_is_told(following: Following) -> None:
     following.begin(few_vms())
-    following.simulated.is_connected = False
-    for _ in range(2):
-        following.restart()
-        following.alerts.note_failure("No answer.")
-    following.simulated.reconnect()
+    following.outbox.post([], following.outbox.alerted().after_failed_start())
     following.restart()
-    assert following.told_in(15) == ["It can't be followed", "The connection is back"]
+    assert following.told_in(15) == ["The connection is back"]
 
 
 def test_critical_finding_is_told_once_and_so_is_its_end(following: Following) -> None:

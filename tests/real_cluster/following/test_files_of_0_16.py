@@ -2,17 +2,18 @@
 
 import shutil
 from pathlib import Path
-from types import SimpleNamespace
 
 import msgspec
 import pytest
 
+from hvgui.exchange.delivery.recipients import recipients_in
 from hvgui.lab.attention.news import Present, news_for
 from hvgui.lab.attention.told import OF_ALERTS, ToldIncident
 from hvgui.lab.daily.morning import morning_of
 from hvgui.lab.daily.news import telling_of
 from hvgui.lab.daily.told import TERMINAL, error_event, load_readers, reported_path
 from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+from tests.harness.real_cluster.played_recipient import PlayedRecipient
 
 KEPT = Path(__file__).parents[2] / "data" / "recordings" / "0.16"
 NAME = "2-practice-reported-and-followed.hvrec"
@@ -42,14 +43,23 @@ def test_errors_that_were_reported_stay_told(tmp_path: Path) -> None:
 
 
 def test_waiting_alerts_are_delivered_and_their_outage_is_no_news(recording: Path) -> None:
-    sent = []
-    address = SimpleNamespace(key=ADDRESS_KEY, deliver=lambda message: sent.append(message.subject) or "")
+    address, other = PlayedRecipient("ann", key_in_0_16=ADDRESS_KEY), PlayedRecipient("bob")
     for _ in range(2):  # The second time, the file has today's form.
-        outbox = AlertOutbox(Path(f"{recording}-alerted"), [address], pytest.fail)
+        outbox = AlertOutbox(Path(f"{recording}-alerted"), [address, other], pytest.fail)
         outbox.deliver()
         news = news_for(OF_ALERTS, outbox.alerted().told, Present(CRASH.until_ms, incidents=[CRASH]))
         assert news.incidents == news.ended_incidents == []
-    assert [subject.partition(": ")[2] for subject in sent] == ["HV03 dropped out of the cluster", "HV03 is back"]
+    assert [one.partition(": ")[2] for one in address.subjects] == ["HV03 dropped out of the cluster", "HV03 is back"]
+    assert other.subjects == []
+
+
+def test_keys_of_0_16_are_still_known() -> None:
+    lines = ("mailtos://hv:s3cret@127.0.0.1?from=a@example.com&to=b@example.com,c@example.com", "json://127.0.0.1/a")
+    assert [one.key_in_0_16 for one in recipients_in("\n".join(lines))] == [
+        "656ca47e847faa1d",
+        "656ca47e847faa1d",
+        "b4fb31fece6f605c",
+    ]
 
 
 def test_end_of_an_outage_that_was_open_is_still_told(tmp_path: Path) -> None:

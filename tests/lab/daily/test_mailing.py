@@ -1,0 +1,71 @@
+"""Who gets which report on which morning. The reports are played: each has one line for each day that is news."""
+
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from hvgui.cluster.results.rating import Rating
+from hvgui.exchange.delivery.backlog import BadLine
+from hvgui.exchange.reports.daily_report import DailyReport, ReportLine
+from hvgui.lab.attention.told import Told
+from hvgui.lab.daily import mailing
+from hvgui.lab.daily.mailing import Mailed, Mailing
+from hvgui.lab.daily.news import Telling
+from hvgui.lab.daily.told import TERMINAL, reported_path
+from tests.harness.real_cluster.played_recipient import PlayedRecipient
+
+DAY_MS = 86_400_000
+
+
+@pytest.fixture(autouse=True)
+def _played_reports(monkeypatch: pytest.MonkeyPatch) -> None:
+    def telling_of(last_news: int, told: Told, _now_ms: int) -> Telling:
+        numbers = range((told.until_ms or 0) + 1, last_news + 1)
+        new = tuple(ReportLine(f"news {number}", Rating.BAD, is_new=True) for number in numbers)
+        report = DailyReport(cluster="A", answer="A", rating=Rating.BAD, has_news=bool(new), remarks=(), new=new)
+        return Telling(report, Told(until_ms=last_news), told)
+
+    monkeypatch.setattr(mailing, "telling_of", telling_of)
+    monkeypatch.setattr("hvgui.exchange.delivery.message.daily_html", lambda _: "")
+
+
+def morning(folder: Path, recipients: list, last_news: int, day: int = 0) -> Mailed:
+    return Mailing(recipients, folder / "a.hvrec", folder / "undelivered").tell(last_news, day * DAY_MS, only_news=True)
+
+
+def news_of(recipient: PlayedRecipient) -> list[int]:
+    return [int(line.split()[1]) for line in recipient.lines if line.startswith("  news")]
+
+
+@pytest.mark.parametrize("failing", [PlayedRecipient("bob", takes=0), BadLine(1, "bob fails.")], ids=["box", "line"])
+def test_others_hear_of_a_failure_once_and_its_correction_gets_what_it_has_missed(tmp_path: Path, failing) -> None:
+    ann, eve, joe = PlayedRecipient("ann"), PlayedRecipient("eve"), PlayedRecipient("joe")
+    for day in range(3):
+        assert morning(tmp_path, [ann, failing], 1, day).failures == ["bob fails."]
+    morning(tmp_path, [], 2)  # By hand
+    morning(tmp_path, [ann, eve], 2)
+    morning(tmp_path, [ann, eve, joe], 3)
+    assert [news_of(one) for one in (ann, eve, joe)] == [[1, 2, 3], [1, 2, 3], [3]]
+    assert sum("bob fails." in line for line in ann.lines) == 1
+
+
+def test_news_that_did_not_fit_into_the_first_part_still_arrive_once(tmp_path: Path) -> None:
+    ann = PlayedRecipient("ann", takes=1, max_lines=3)
+    assert morning(tmp_path, [ann], 6).failures
+    ann.takes = 9
+    assert not morning(tmp_path, [ann], 7).failures
+    assert news_of(ann) == [1, 2, 3, 4, 5, 6, 7]
+
+
+def test_mailboxes_go_on_where_their_line_stood_in_0_16(tmp_path: Path) -> None:
+    readers = {"line": Told(until_ms=1), TERMINAL: Told(until_ms=3)}
+    reported_path(tmp_path / "a.hvrec").write_bytes(msgspec.json.encode(readers))
+    recipients = [PlayedRecipient(key, key_in_0_16="line") for key in ("ann", "bob")]
+    morning(tmp_path, recipients, 3)
+    assert list(map(news_of, recipients)) == [[2, 3], [2, 3]]
+
+
+def test_file_that_can_not_be_written_is_told_without_other_news(tmp_path: Path) -> None:
+    ann = PlayedRecipient("ann")
+    assert morning(tmp_path / "missing", [ann], 0).why_unsaved in ann.lines
