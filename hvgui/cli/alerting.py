@@ -13,8 +13,10 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.lab.daily.risks import LabRisks
+from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.real_cluster.following.alert_outbox import AlertOutbox
 from hvgui.real_cluster.following.alerts import Alerts, named
+from hvgui.real_cluster.following.presence import Presence
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.following.told_causes import ToldCauses
 
@@ -37,6 +39,7 @@ class Alerting:
         self._outbox.cluster = entered_name(options)
         self._causes = ToldCauses(alerted)
         self._session: FollowedSession | None = None
+        self._presence: FileLock | None = None
 
     def __enter__(self) -> Self:
         for mistake in self._mistakes:
@@ -53,8 +56,8 @@ class Alerting:
                 self._outbox.post([message], self._outbox.alerted().after_failed_start())
             self.deliver_the_rest()
         finally:
-            if self._lock is not None:
-                self._lock.release()
+            for lock in filter(None, (self._presence, self._lock)):
+                lock.release()
 
     def watch(self, session: FollowedSession, risks: LabRisks | None) -> None:
         """Send the alerts of a session that hasn't started yet. Raises BadInputError."""
@@ -67,6 +70,10 @@ class Alerting:
             raise BadInputError(f"Can't keep the alerts in {self._alerted}. Start the command again.")
         self._session = session
         Alerts(session, self._outbox, risks)
+
+    def announce(self, status: FollowingStatus) -> None:
+        """Show a window that it needn't send the alerts of a cluster that has been read."""
+        self._presence = self._presence or Presence.of_alerts(status).announce()
 
     def tell_troubles(self) -> None:
         """Print new failures of deliveries, and send why a file can't be written, although following goes on."""

@@ -2,14 +2,19 @@
 
 import errno
 import os
+import signal
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from hvgui.cli import main
+from hvgui.cli.alerting import Alerting
 from hvgui.cli.commands import follow, report
 from hvgui.exchange.files.file_lock import FileLock
+from hvgui.exchange.recording.locks import writer_lock
+from hvgui.lab.messages.frames import FollowingStatus
+from hvgui.real_cluster.following.presence import Presence
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 
 NOTIFY = ("--notify", "to.txt")
@@ -66,3 +71,36 @@ def test_ordered_end_sends_nothing_and_a_bad_line_keeps_its_exit_code(web: WebSe
     assert web.posts == []
     assert main(["report", "small-business", *NOTIFY]) == 2
     assert "Line 1 isn't an address" in web.posts[0]["message"]
+
+
+@pytest.mark.thorough
+def test_follow_starts_beside_a_window_and_takes_its_recording_over(web: WebServer, monkeypatch, capsys) -> None:
+    Path("to.txt").write_text(web.address)
+    recording = Path("a.hvrec")
+    window = [writer_lock(recording), Presence.of_window(recording).announce()]
+    seen = []
+
+    def close_window_and_then_end(alerting: Alerting, status: FollowingStatus) -> None:
+        announce(alerting, status)
+        seen.append((status.recording, Presence.of_alerts(status).is_announced()))
+        if not window:
+            signal.raise_signal(signal.SIGTERM)
+        while window:
+            window.pop(0).release()
+
+    announce = Alerting.announce
+    monkeypatch.setattr(Alerting, "announce", close_window_and_then_end)
+    assert main(["follow", "--practice", "--seconds", "60", "--record", str(recording), *NOTIFY]) == 0
+    assert seen == [(None, True), (recording, True)]
+    assert "a window is recording" in capsys.readouterr().err
+    assert web.posts == []
+
+
+def test_presence_ends_with_its_lock_and_looking_blocks_nobody() -> None:
+    presence = Presence("a test")
+    locks = [presence.announce(), presence.announce()]
+    for lock in locks:
+        assert presence.is_announced()
+        assert not Presence("another").is_announced()
+        lock.release()
+    assert not presence.is_announced()

@@ -28,8 +28,8 @@ class _Utf8Text(str):
 
 
 def _sign_in_with_utf8(smtp: smtplib.SMTP, mechanism: str, answer: Callable[..., str | None], **options: Any) -> Any:
-    def utf8_answer(*challenge: bytes) -> Any:
-        text = answer(*challenge)
+    def utf8_answer(challenge: bytes | None = None) -> Any:
+        text = answer(challenge)
         return None if text is None else _Utf8Text(text)
 
     smtp.password = _Utf8Text(smtp.password)

@@ -213,7 +213,7 @@ def _service_of(address: str, line_number: int) -> Any:
     has_login = scheme in N_MGR and any("{password}@{host}" in form for form in N_MGR[scheme].templates)
     if has_login and (mistake := misreadings.misread_login(address)):
         raise AddressError(f"The address in line {line_number} {mistake}")
-    service = Apprise.instantiate(address, asset=_asset())
+    service: Any = Apprise.instantiate(address, asset=_asset())
     if service is None or (_is_smtp(service) and not service.smtp_host):
         rule = f" {misreadings.LOGIN_RULE}" if has_login else ""
         raise AddressError(f"Line {line_number} isn't an address that hvgui can send to. Use one like {EXAMPLE}.{rule}")

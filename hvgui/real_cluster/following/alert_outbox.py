@@ -74,7 +74,6 @@ class AlertOutbox:
         self._kept.note_bad_lines(recipients, now_ms())
         self._lock = threading.Lock()
         self._is_closing = False
-        self._is_abandoned = False
         self._reported: dict[str, str] = {}
         """The failure of each recipient that `on_trouble` has last got."""
         self._wakes = {recipient.key: threading.Event() for recipient in recipients}
@@ -121,11 +120,6 @@ class AlertOutbox:
             if thread.is_alive():
                 thread.join()
 
-    def abandon(self) -> None:
-        """Begin no further delivery, and don't wait for one that is on its way."""
-        self._is_abandoned = self._is_closing = True
-        self._wake_all()
-
     def deliver(self) -> None:
         """Try all recipients now, and wait for the outcome. This is for a caller that doesn't `start` the threads."""
         for_each_at_once(self._recipients, self._deliver_to)
@@ -149,7 +143,7 @@ class AlertOutbox:
     def _deliver_to(self, recipient: Addressee) -> bool:
         """Send a recipient its alerts in order, up to the first that fails. Return whether none has."""
         key = recipient.key
-        while not self._is_abandoned and (due := self._next_for(recipient)) is not None:
+        while (due := self._next_for(recipient)) is not None:
             message, told_failures = due
             why = recipient.deliver(message)
             with self._lock:

@@ -32,7 +32,7 @@ class Alerts:
         self._session = session
         self._outbox = outbox
         self._risks = risks
-        self._watch = AlertWatch(outbox.alerted(), self._in_ms, self._moment)
+        self._watch = AlertWatch(outbox.alerted(), self._in_ms, partial(dated_time, session))
         self._polled: Update | None = None
         self._look: Future[tuple[Cluster, HealthReport]] | None = None
         self._looked: Update | None = None
@@ -93,10 +93,12 @@ class Alerts:
     def _in_ms(self, time_ns: int) -> int:
         return self._session.present.window_clock.in_ms(time_ns)
 
-    def _moment(self, time_ns: int) -> str:
-        """An alert may be delivered or read much later, so each time has its day."""
-        moment = self._session.present.window_clock.moment(self._in_ms(time_ns))
-        return f"{moment:%H:%M} on {format_date(moment.date())}"
+
+def dated_time(session: FollowedSession, time_ns: int) -> str:
+    """Return a time with its day, since an alert may be delivered or read much later."""
+    clock = session.present.window_clock
+    moment = clock.moment(clock.in_ms(time_ns))
+    return f"{moment:%H:%M} on {format_date(moment.date())}"
 
 
 def name_in_subjects(status: FollowingStatus) -> str:

@@ -15,7 +15,6 @@ from pathlib import Path
 import platformdirs
 
 _DAY_SECONDS = 86_400
-_PREFIX = ".hvgui-told-"
 _NUMBER = re.compile(r"\b(0x)?[0-9a-f]*\d[0-9a-f]*\b", re.IGNORECASE)
 
 
@@ -23,14 +22,14 @@ class ToldCauses:
     """The causes of one command, which is known by the file of its alerts."""
 
     def __init__(self, alerted: Path) -> None:
-        self._alerted = alerted.absolute()
+        self._alerted = alerted
+        self._prefix = f".hvgui-told-{_digest(str(alerted.absolute()))}-"
         self._told_seconds: dict[str, float] = {}
 
     def take_if_due(self, cause: str, now_seconds: float) -> bool:
         """Return whether a cause has to be sent, and count it as sent."""
         # A time, a count or a process ID in the sentence doesn't make it another cause.
-        identity = f"{self._alerted} {_NUMBER.sub('', cause)}"
-        name = _PREFIX + hashlib.sha256(identity.encode(errors="replace")).hexdigest()[:16]
+        name = self._prefix + _digest(_NUMBER.sub("", cause))
         if name not in self._told_seconds:
             self._told_seconds |= dict(self._marks(now_seconds))
         if name in self._told_seconds and abs(now_seconds - self._told_seconds[name]) < _DAY_SECONDS:
@@ -46,7 +45,7 @@ class ToldCauses:
 
     def _marks(self, now_seconds: float) -> Iterator[tuple[str, float]]:
         """Generate the last day's marks with their times, and remove older ones."""
-        for mark in (mark for folder in self._folders() for mark in folder.glob(f"{_PREFIX}*")):
+        for mark in (mark for folder in self._folders() for mark in folder.glob(f"{self._prefix}*")):
             with suppress(OSError):
                 told_seconds = mark.stat().st_mtime
                 if abs(now_seconds - told_seconds) < _DAY_SECONDS:
@@ -60,3 +59,7 @@ class ToldCauses:
             yield platformdirs.user_state_path("hvgui", ensure_exists=True)
         with suppress(OSError):
             yield Path(tempfile.gettempdir())
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:12]

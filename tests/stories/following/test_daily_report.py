@@ -7,13 +7,17 @@ import pytest
 from PySide6.QtWidgets import QSystemTrayIcon
 from pytestqt.qtbot import QtBot
 
+from hvgui.exchange.delivery.mail_account import Encryption
+from hvgui.exchange.delivery.recipients import recipients_of
 from hvgui.gui.shell.following.daily_report_dialog import DailyReportDialog, addresses_path
+from hvgui.gui.shell.following.mail_form import MailForm
+from hvgui.real_cluster.following.presence import Presence
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from tests.harness.powershell.checker import literals
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.real_cluster.mornings import few_vms
 from tests.harness.real_cluster.own_servers import HOST, MailServer
-from tests.harness.window.user_actions import run_command, visible_widget
+from tests.harness.window.user_actions import run_command, visible_question, visible_widget
 
 Follow = Callable[..., FollowedWindow]
 pytestmark = pytest.mark.thorough
@@ -39,6 +43,7 @@ def test_report_is_set_up_and_only_a_test_is_sent(qtbot: QtBot, follow: Follow) 
     dialog.save_button.click()
     assert "unencrypted" in dialog.outcome.text()
     dialog.reject()
+    visible_question(followed.app, "unsaved addresses").reject()
     assert dialog.isVisible(), "What was typed isn't lost at once."
     assert not path.exists()
 
@@ -59,8 +64,59 @@ def test_report_is_set_up_and_only_a_test_is_sent(qtbot: QtBot, follow: Follow) 
     (arguments,) = (text for text in literals(script) if "--record" in text)
     assert all(part in arguments for part in ("report PRACTICE", str(recording), str(path), "--only-news"))
     assert "mailto" not in script
+    dialog.addresses.clear()
     dialog.reject()
+    visible_question(followed.app, "unsaved addresses").accept()
+    assert not dialog.isVisible()
     assert opened(qtbot, followed).addresses.toPlainText() == mail.address
+
+
+def test_form_writes_an_address_that_is_only_saved_on_request(qtbot: QtBot, follow: Follow, monkeypatch) -> None:
+    monkeypatch.setattr("hvgui.gui.shell.following.daily_report_dialog.is_elevated", lambda: True)
+    followed = follow(few_vms())
+    dialog = opened(qtbot, followed)
+    dialog.mail_button.click()
+    form = visible_widget(followed.app, MailForm)
+    assert not form.buttons.main.isEnabled()
+    form.encryption.value = Encryption.TLS
+    assert form.port.value == 465
+    form.server.value, form.account.value, form.password.value = HOST, "hv@example.com", "a#b "
+    form.sender_mailbox.value, form.recipients.value = "hv@example.com", "ann@example.com; bob@example.com"
+    form.buttons.main.click()
+    assert dialog.addresses.toPlainText().startswith(f"mailtos://hv%40example.com:a%23b%20@{HOST}:465?")
+    path = addresses_path(followed.session.following.recording)
+    assert not path.exists()
+    assert not dialog.sends_alerts.isEnabled()
+    dialog.save_button.click()
+    assert len(recipients_of(path)) == 2
+    assert "-RunLevel Highest" in dialog.copy_button.commands
+
+
+def test_window_sends_alerts_if_asked_unless_follow_does(qtbot: QtBot, follow: Follow) -> None:
+    followed = follow(few_vms())
+    dialog = opened(qtbot, followed)
+
+    def crash_and_return(node: int, meanwhile: Callable[[], object]) -> None:
+        followed.simulated.apply(CrashNode(node))
+        for _ in range(20):
+            followed.read(20, every=20)
+        meanwhile()
+        followed.simulated.apply(PowerOnNode(node))
+        followed.read(400, every=20)
+
+    with MailServer().running() as mail:
+        dialog.addresses.setPlainText(mail.address)
+        dialog.save_button.click()
+        crash_and_return(0, dialog.sends_alerts.control.click)
+        of_follow = Presence.of_alerts(followed.session.following).announce()
+        crash_and_return(1, of_follow.release)
+        qtbot.waitUntil(lambda: len(mail.mails) >= 2)
+    assert [subject.partition(": ")[2] for subject in mail.subjects] == ["HV01 is back", "HV02 is back"]
+    recording = Presence.of_window(followed.session.following.recording)
+    assert recording.is_announced()
+    dialog.reject()
+    run_command(followed.app, "file.close")
+    qtbot.waitUntil(lambda: not recording.is_announced())
 
 
 def test_cluster_that_is_cut_off_has_no_verdict(qtbot: QtBot, follow: Follow) -> None:

@@ -73,8 +73,7 @@ class FollowingControls(QObject):
         window.add_strip(self.band)
         window.setProperty(BAND_PROPERTY, partial(add_band, bridge=self._bridge))
         self.veil = DimmingOverlay(panes.area)
-        if not status.is_replay:
-            Notifier(panes.cluster_view, window, self)
+        self._notifier = None if status.is_replay else Notifier(panes.cluster_view, window, self)
         self._bridge.frame_arrived.connect(self._dim_if_cut_off)
         self._bridge.frame_arrived.connect(self._show_night_button)
         self._show_night_button()
@@ -129,6 +128,8 @@ class FollowingControls(QObject):
     def dispose(self) -> None:
         """Remove everything from the window."""
         self._window.setProperty(BAND_PROPERTY, None)
+        if self._notifier is not None:
+            self._notifier.close()
         discard(self.band)
         self.deleteLater()
 

@@ -7,18 +7,20 @@ from datetime import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import platformdirs
 import shiboken6
 from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog, QPlainTextEdit, QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.addresses import AddressError, read_addresses, save_addresses
+from hvgui.exchange.delivery.backlog import for_each_at_once
 from hvgui.exchange.delivery.message import report_message
 from hvgui.exchange.delivery.scheduled_task import DailyTask, task_powershell
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.inventory.own_rights import is_elevated
 from hvgui.exchange.reports.daily_report import DailyReport, body_lines
+from hvgui.gui.shell.following.mail_form import MailForm
+from hvgui.gui.shell.following.sent_alerts import SentAlerts, addresses_path, remember_sending, sends_alerts
 from hvgui.gui.shell.new_instance import own_command
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
@@ -39,6 +41,7 @@ from hvgui.gui.widgets.controls import (
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import check_box, hour_of_day
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, calculate_for, error_sentence
 from hvgui.real_cluster.following.one_reading import Followed, followed_report
 from hvgui.real_cluster.following.session import FollowedSession
@@ -50,11 +53,6 @@ if TYPE_CHECKING:
 _ADDRESS_LINES = 5
 _USUAL_HOUR = 6.0
 _PLACEHOLDER = "mailto://relay.example.com?from=hv@example.com&to=it@..."
-
-
-def addresses_path(recording: Path) -> Path:
-    """Return the file in which the window keeps the addresses of a cluster."""
-    return platformdirs.user_config_path("hvgui") / "addresses" / f"{recording.stem}.txt"
 
 
 class DailyReportDialog(FormDialog):
@@ -70,14 +68,23 @@ class DailyReportDialog(FormDialog):
         self.outcome = WrappedLabel(name="address outcome")
         self.save_button = push_button(tr("&Save addresses"), "save addresses", self._save)
         self.test_button = push_button(tr("Send a &test"), "send test", self._send_test)
+        self.mail_button = push_button(tr("Add &mail..."), "add mail", self._ask_for_mail)
+        self.sends_alerts = check_box(
+            "window sends alerts",
+            tr("Send this &window's alerts there too"),
+            sends_alerts(recording),
+            tip=tr("While the window is open. In a patch night, it also says when it's your turn."),
+            disabled_reason=self._why_no_alerts,
+        )
         buttons = QWidget()
-        buttons.setLayout(hbox(self.save_button, self.test_button, spring(), margins=0, spacing=8))
+        buttons.setLayout(hbox(self.mail_button, self.test_button, self.save_button, spring(), margins=0, spacing=8))
         rows = (
             heading_for(self.addresses, tr("&Addresses")),
             self.addresses,
             Explanation(tr("Enter one on each line: mail, Teams, Slack, ntfy and others. F1 shows examples.")),
             buttons,
             self.outcome,
+            self.sends_alerts,
             Label(tr("Schedule"), role="section"),
             self.hour,
             self.only_news,
@@ -87,7 +94,6 @@ class DailyReportDialog(FormDialog):
         self._recording = recording
         self._path = addresses_path(recording)
         self._saved_text = ""
-        self._is_warned_of_loss = False
         picture = QWidget()
         page = AnswerPage(tr("Daily report"), "daily report", rows, picture)
         page.fits_contents = True  # A quiet morning's report has only a few lines.
@@ -110,18 +116,27 @@ class DailyReportDialog(FormDialog):
         self._load()
         self.addresses.textChanged.connect(self._show_edit)
         self.page.changed.connect(self._update_buttons)
+        self.sends_alerts.changed.connect(self._apply_to_window)
         self.addresses.setFocus()
         self._begin(bridge)
 
     def reject(self) -> None:
-        """Keep addresses that were typed. If they can't be saved, only a second attempt to close discards them."""
+        """Ask before edits are lost."""
         if not shiboken6.isValid(self):
             return
-        if self._has_edits and not self._is_warned_of_loss and not self._save():
-            self._show_outcome(f"{self.outcome.text()} {tr('Close again to discard the change.')}", Rating.BAD)
-            self._is_warned_of_loss = True
+        if not self._has_edits:
+            super().reject()
             return
-        super().reject()
+        question = QuestionDialog(
+            self,
+            tr("Discard your changes to the addresses?"),
+            name="unsaved addresses",
+            verb=tr("Discard"),
+            note=tr("To keep them, select Cancel, and then Save addresses."),
+            on_accept=super().reject,
+        )
+        question.prefer_cancel()
+        question.open()
 
     def done(self, result: int) -> None:
         """End the check. A test that is on its way isn't waited for."""
@@ -172,7 +187,14 @@ class DailyReportDialog(FormDialog):
         self._show_outcome("", None)
         self._update_buttons()
 
-    def _save(self) -> bool:
+    def _ask_for_mail(self) -> None:
+        MailForm(self, self._add_address).open()
+
+    def _add_address(self, address: str) -> None:
+        self.addresses.appendPlainText(address)
+        self._show_outcome(tr("The address was added. Send a test, and save it."), None)
+
+    def _save(self) -> None:
         from hvgui.exchange.delivery.recipients import recipients_in  # noqa: PLC0415  it imports Apprise
 
         text = self.addresses.toPlainText().strip()
@@ -187,8 +209,19 @@ class DailyReportDialog(FormDialog):
         else:
             self._saved_text = text
             self._show_outcome(tr("Saved as {path}, which only you can read.", path=self._path), None)
+            if not text:
+                self.sends_alerts.value = False
+            self._apply_to_window()
         self._update_buttons()
-        return not self._has_edits
+
+    def _why_no_alerts(self) -> str:
+        return "" if self._saved_text or self.sends_alerts.value else tr("Save an address first.")
+
+    def _apply_to_window(self) -> None:
+        remember_sending(self._recording, self.sends_alerts.value)
+        if (parent := self.parentWidget()) is not None:
+            for sent_alerts in parent.window().findChildren(SentAlerts):
+                sent_alerts.follow_settings()
 
     def _send_test(self) -> None:
         text = self.addresses.toPlainText()
@@ -200,11 +233,9 @@ class DailyReportDialog(FormDialog):
         def send(channel: Channel) -> list[str]:
             from hvgui.exchange.delivery.recipients import recipients_in  # noqa: PLC0415  it imports Apprise
 
-            failures = []
-            for recipient in recipients_in(text):
-                channel.raise_if_stopped()
-                failures.append(recipient.deliver(message))
-            return failures
+            recipients = recipients_in(text)
+            channel.raise_if_stopped()
+            return for_each_at_once(recipients, lambda recipient: recipient.deliver(message))
 
         self._show_outcome(tr("Sending..."), None)
         self._sending.begin_work(send)
@@ -223,10 +254,10 @@ class DailyReportDialog(FormDialog):
 
     def _show_outcome(self, text: str, rating: Rating | None) -> None:
         self.outcome.setText(text)
-        self._is_warned_of_loss = False
         set_tone(self.outcome, rating)
 
     def _update_buttons(self) -> None:
+        self.sends_alerts.refresh()
         no_address = "" if self.addresses.toPlainText().strip() else tr("Enter an address first.")
         unchanged = "" if self._has_edits else no_address or tr("The addresses are saved.")
         enable_unless(self.save_button, unchanged, tr("Saves them in a file that only you can read."))

@@ -13,10 +13,12 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.exchange.delivery.message import Message
 from hvgui.gui.model.labels.following import kind_text
 from hvgui.gui.model.terms import clock_seconds, time_of_day
+from hvgui.gui.shell.following.sent_alerts import SentAlerts
 from hvgui.gui.style.icons import program_icon
 from hvgui.gui.style.translate import tr
 from hvgui.real_cluster.following.alert_watch import Alert, Alerted, AlertTopic, AlertWatch
 from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.steps.night.users_turn import UsersTurns
 from hvgui.requests.health.report import HealthReport
 
 if TYPE_CHECKING:
@@ -57,8 +59,18 @@ class Notifier(QObject):
             self._tray.messageClicked.connect(self._show_news)
             self._tray.activated.connect(self._show_window)
             self._tray.show()
+        self._turns = UsersTurns()
+        self._sent: SentAlerts | None = None
+        session = self._bridge.session
+        if isinstance(session, FollowedSession) and (recording := session.following.recording) is not None:
+            self._sent = SentAlerts(session, recording, self)
         self._bridge.frame_arrived.connect(self._show_what_is_due)
         cluster_view.health.looked.connect(self._look_for_findings)
+
+    def close(self) -> None:
+        """Send nothing further."""
+        if self._sent is not None:
+            self._sent.close()
 
     @property
     def _outages(self) -> tuple[IncidentAccount, ...]:
@@ -83,10 +95,27 @@ class Notifier(QObject):
             self._report(_first_and_more(texts))
         for alert in alerts:
             self._show(alert)
+        self._send(alerts)
         revision = bridge.account.revision()
         if revision != self._account_revision:
             self._account_revision = revision
             self._update_notice()
+
+    def _send(self, alerts: Sequence[Alert]) -> None:
+        """A patch night needs the window's recording, so `hvgui follow` knows neither its alarms nor its turns."""
+        session = self._bridge.session
+        if self._sent is None or not isinstance(session, FollowedSession):
+            return
+        now_ns = self._bridge.present_ns
+        self._sent.send_alerts([alert.message for alert in alerts if alert.topic is not AlertTopic.ALARM], now_ns)
+        of_night = [alert.message for alert in alerts if alert.topic is AlertTopic.ALARM]
+        if (turn := self._turns.due(session.live.night.look)) is not None:
+            self._tell_desktop(turn)
+            of_night.append(turn)
+        if of_night:
+            self._sent.send(of_night, now_ns)
+        for trouble in self._sent.new_troubles():
+            self._window.show_message(trouble, Rating.WARNING)
 
     def _show(self, alert: Alert) -> None:
         if alert.topic is AlertTopic.OUTAGES:

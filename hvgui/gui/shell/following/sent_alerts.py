@@ -1,0 +1,88 @@
+"""Sends the window's alerts to the addresses of its daily report, if the user has asked for that."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import platformdirs
+from msgspec.structs import replace
+from PySide6.QtCore import QObject
+
+from hvgui.exchange.delivery.message import Message
+from hvgui.gui.style.settings import remember, remembered_flag
+from hvgui.real_cluster.following.alerts import dated_time, name_in_subjects, named
+from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.following.window_outbox import WindowOutbox
+
+
+def addresses_path(recording: Path) -> Path:
+    """Return the file in which the window keeps the addresses of a cluster."""
+    return platformdirs.user_config_path("hvgui") / "addresses" / f"{recording.stem}.txt"
+
+
+def sends_alerts(recording: Path) -> bool:
+    """Return whether the user wants the window to send a cluster's alerts."""
+    return remembered_flag(_setting(recording))
+
+
+def remember_sending(recording: Path, is_wanted: bool) -> None:
+    """Keep that choice. `SentAlerts.follow_settings` applies it."""
+    remember(_setting(recording), is_wanted)
+
+
+def _setting(recording: Path) -> str:
+    return f"sent alerts/{recording.stem}"
+
+
+class SentAlerts(QObject):
+    """Lasts for as long as the window records a cluster."""
+
+    def __init__(self, session: FollowedSession, recording: Path, parent: QObject) -> None:
+        super().__init__(parent)
+        self._session = session
+        self._recording = recording
+        self._outbox: WindowOutbox | None = None
+        self._presence = Presence.of_window(recording).announce()
+        self.follow_settings()
+
+    def follow_settings(self) -> None:
+        """Begin or end sending, or read the addresses again."""
+        if not sends_alerts(self._recording):
+            self._end_sending()
+        elif self._outbox is not None:
+            self._outbox.read_addresses()
+        else:
+            cluster = name_in_subjects(self._session.following)
+            self._outbox = WindowOutbox(addresses_path(self._recording), self._recording, cluster)
+
+    def send_alerts(self, messages: Sequence[Message], now_ns: int) -> None:
+        """Send alerts, unless `hvgui follow` does that for this cluster."""
+        if self._outbox is not None and messages and not Presence.of_alerts(self._session.following).is_announced():
+            self.send(messages, now_ns)
+
+    def send(self, messages: Sequence[Message], now_ns: int) -> None:
+        """Send what only the window knows."""
+        if self._outbox is None:
+            return
+        cluster = name_in_subjects(self._session.following)
+        # The window's texts have no day, and a message may be delivered or read much later.
+        dated = f"The window noticed this at {dated_time(self._session, now_ns)}."
+        self._outbox.post([named(cluster, replace(message, lines=(*message.lines, dated))) for message in messages])
+
+    def new_troubles(self) -> list[str]:
+        """Return each sentence on a failed delivery once."""
+        troubles = []
+        while self._outbox is not None and not self._outbox.troubles.empty():
+            troubles.append(self._outbox.troubles.get())
+        return troubles
+
+    def close(self) -> None:
+        """End sending, and leave the recording to `hvgui follow`."""
+        self._end_sending()
+        if self._presence is not None:
+            self._presence.release()
+
+    def _end_sending(self) -> None:
+        if self._outbox is not None:
+            self._outbox.close()
+            self._outbox = None
