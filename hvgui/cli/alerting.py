@@ -53,11 +53,19 @@ class Alerting:
             if cause and self._causes.take_if_due(cause, time.time()):
                 lines = (cause, "No alerts come until that is mended.")
                 message = named(self._outbox.cluster, Message("It can't be followed", lines, Rating.BAD))
-                self._outbox.post([message], self._outbox.alerted().after_failed_start())
+                alerted = self._outbox.alerted()
+                self._outbox.post([message], alerted.after_failed_start() if self._has_not_connected() else alerted)
             self.deliver_the_rest()
         finally:
             for lock in filter(None, (self._presence, self._lock)):
                 lock.release()
+
+    def _has_not_connected(self) -> bool:
+        """Only after that is it true and worth a message that the connection is back."""
+        if self._session is None:
+            return False
+        connected = self._session.connected
+        return connected.done() and not connected.cancelled() and connected.exception() is not None
 
     def watch(self, session: FollowedSession, risks: LabRisks | None) -> None:
         """Send the alerts of a session that hasn't started yet. Raises BadInputError."""

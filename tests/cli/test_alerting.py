@@ -13,8 +13,11 @@ from hvgui.cli.alerting import Alerting
 from hvgui.cli.commands import follow, report
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.recording.locks import writer_lock
+from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.lab.messages.frames import FollowingStatus
+from hvgui.real_cluster.following.alert_outbox import AlertOutbox
 from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.practice.practice import PracticeSource
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 
 NOTIFY = ("--notify", "to.txt")
@@ -56,6 +59,26 @@ def test_error_that_nobody_expects_is_sent_too(web: WebServer, command, monkeypa
     with pytest.raises(OSError, match="space"):
         main([command.__name__.rpartition(".")[2], "--practice", *NOTIFY])
     assert "no space left" in web.posts[0]["message"]
+
+
+def test_report_without_room_for_its_temporary_folder_says_so(web: WebServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("to.txt").write_text(web.address)
+    monkeypatch.setattr("tempfile.tempdir", "gone")
+    assert main(["report", "--practice", *NOTIFY]) == 1
+    assert "free space" in web.posts[0]["message"]
+
+
+@pytest.mark.thorough
+def test_only_a_failed_connection_is_followed_by_its_return(web: WebServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    def is_return_news() -> bool:
+        return AlertOutbox(Path("a.hvrec-alerted"), [], pytest.fail).alerted().told.was_unread
+
+    denied = ConnectionTrouble(TroubleKind.DENIED, "Access is denied.", is_final=True)
+    monkeypatch.setattr(PracticeSource, "start", lambda _, deliver: deliver(denied))
+    command = ["follow", "--practice", "--record", "a.hvrec", *NOTIFY]
+    assert (main([*command, "--risks", "renamed.hvlab"]), is_return_news()) == (2, False)
+    assert (main(command), main(command), is_return_news()) == (2, 2, True)
+    assert ["denied" in post["message"] for post in web.posts] == [False, True]
 
 
 def test_second_instance_sends_nothing(web: WebServer) -> None:

@@ -48,7 +48,7 @@ class Alerted(msgspec.Struct, frozen=True):
     absences: Absences = Absences()
 
     def after_failed_start(self) -> Alerted:
-        """Return what the readers know once they have heard that following has stopped. Its return is news then."""
+        """Return what the readers know once they have heard that connecting has failed. A connection is news then."""
         return replace(self, told=news_for(OF_ALERTS, self.told, Present(0, is_read=False)).told)
 
 

@@ -37,12 +37,18 @@ _ANSWER_PATIENCE_MS = 2 * 60_000
 _LOGS_PATIENCE_MS = 3 * 60_000
 _READING_PATIENCE_MS = 2 * HOUR_MS
 _WAIT_SECONDS = 0.25
+_NO_TEMPORARY_FOLDER = "Can't create a temporary folder. Check that this computer's disk has free space."
 
 
 @contextmanager
 def todays_reading(source: ReadingSource, recording: Path | None, on_step: OnStep) -> Iterator[Path | UnreadMorning]:
     """Provide a recording that ends with the present. The caller holds the `report_lock` of `recording`."""
-    with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
+    try:
+        scratch = tempfile.TemporaryDirectory(prefix="hvgui-")
+    except OSError:
+        yield UnreadMorning(source.origin.cluster, _NO_TEMPORARY_FOLDER, last_answer(recording) if recording else "")
+        return
+    with scratch as folder:
         path = recording or Path(folder) / "reading.hvrec"
         if has_writer(path):
             if is_current(path, source.origin, source.now_ms()):
