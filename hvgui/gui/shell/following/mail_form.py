@@ -13,7 +13,7 @@ _PORTS = (1, 65_535)
 
 
 class MailForm(QuestionDialog):
-    """It neither saves nor sends anything. `on_address` gets the line for the file of addresses."""
+    """A form that neither saves nor sends. `on_address` gets the line for the file of addresses."""
 
     def __init__(self, parent: QWidget, on_address: Callable[[str], object]) -> None:
         encryptions = {Encryption.STARTTLS: tr("STARTTLS"), Encryption.TLS: tr("TLS"), Encryption.NONE: tr("None")}
