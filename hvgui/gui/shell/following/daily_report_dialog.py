@@ -77,9 +77,11 @@ class DailyReportDialog(FormDialog):
             disabled_reason=self._why_no_alerts,
         )
         buttons = QWidget()
-        buttons.setLayout(hbox(self.mail_button, self.test_button, self.save_button, spring(), margins=0, spacing=8))
+        buttons.setLayout(hbox(self.test_button, self.save_button, spring(), margins=0, spacing=8))
+        heading = QWidget()
+        heading.setLayout(hbox(heading_for(self.addresses, tr("&Addresses")), spring(), self.mail_button, margins=0))
         rows = (
-            heading_for(self.addresses, tr("&Addresses")),
+            heading,
             self.addresses,
             Explanation(tr("Enter one on each line: mail, Teams, Slack, ntfy and others. F1 shows examples.")),
             buttons,
