@@ -123,6 +123,7 @@ _LABELS: dict[enum.Enum, str] = {
     Phase.CREATING_DISKS: "creating disks",
     Phase.FORMATTING: "formatting disks",
     Phase.EXPANDING: "expanding a disk",
+    Phase.WRITING: "writing to a drive",
     Phase.WAITING_FOR_LUN: "waiting for other VMs on its LUN",
     Phase.WAITING_FOR_MEMORY: "waiting for memory from other VMs",
     Phase.WAITING_TO_START: "waiting for other VMs to start",

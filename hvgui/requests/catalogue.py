@@ -35,6 +35,7 @@ import hvgui.requests.storage.disks
 import hvgui.requests.storage.expand_disk
 import hvgui.requests.storage.extend_volume
 import hvgui.requests.storage.guest_disks
+import hvgui.requests.storage.guest_write
 import hvgui.requests.storage.pool
 import hvgui.requests.storage.sans
 import hvgui.requests.storage.shared_volumes

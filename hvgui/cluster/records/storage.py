@@ -387,6 +387,11 @@ class Partition(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     boot: bool = False
     """Whether the guest runs from it. If so, it can't be deleted or lose its letter."""
 
+    @property
+    def free_bytes(self) -> int:
+        """Return how much more the guest can store on it."""
+        return max(0, self.size_bytes - self.used_bytes)
+
 
 class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The partition table and partitions of a disk. Without a style, the disk isn't initialized."""
@@ -402,6 +407,11 @@ class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def is_usable(self) -> bool:
         """Return whether the guest can store files on the disk: it is online and has a formatted volume."""
         return self.online and any(part.file_system for part in self.partitions)
+
+    @property
+    def used_bytes(self) -> int:
+        """Return how much is stored on all partitions."""
+        return sum(part.used_bytes for part in self.partitions)
 
     @property
     def is_empty(self) -> bool:

@@ -41,6 +41,7 @@ class TaskKind(enum.Enum):
     MEMORY_RESTART = "restart-with-memory"
     RESTART = "restart"
     RESIZE = "resize-vm"
+    GUEST_WRITE = "write-in-guest"
 
     @property
     def is_migration(self) -> bool:
@@ -108,6 +109,7 @@ class Phase(enum.Enum):
     COPYING_FILES = "copying files"
     EXPANDING = "expanding a disk"
     WAITING_FOR_TURN = "waiting for earlier restarts"
+    WRITING = "writing in the guest"
     ENDED = "ended"
 
 
@@ -167,6 +169,15 @@ class AddedDisks(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 NO_ADDED_DISKS = AddedDisks()
+
+
+class GuestWrite(msgspec.Struct, frozen=True, gc=False):
+    """What a guest is to write. With this, its dialog can be opened at any time."""
+
+    slot: Slot
+    size_bytes: int
+    filled_before_bytes: int
+    """`filled_bytes` of the disk when the task began."""
 
 
 class ImportOrigin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -255,6 +266,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Only the work whose speed is a guess. A lab that wasn't imported has none."""
     moving_in: tuple[tuple[VolumeId, int], ...] = ()
     """The bytes that a storage migration has reserved on each volume."""
+    guest_write: GuestWrite | None = None
 
     @property
     def is_start(self) -> bool:
@@ -269,7 +281,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         if self.new_memory is not None:
             return self.phase in (Phase.WAITING_FOR_TURN, Phase.SHUTTING_DOWN)
         cancellable = (Phase.QUEUED, Phase.SETUP, Phase.COPYING, Phase.CREATING_DISKS, Phase.COPYING_FILES)
-        if self.phase in (Phase.FORMATTING, Phase.EXPANDING, Phase.WAITING_FOR_TURN):
+        if self.phase in (Phase.FORMATTING, Phase.EXPANDING, Phase.WRITING, Phase.WAITING_FOR_TURN):
             return True
         of_snapshots = (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT, TaskKind.MERGE)
         return not self.state.has_ended and (self.phase in cancellable or self.kind in of_snapshots)

@@ -34,6 +34,7 @@ import hvgui.engine.procedures.storage.disks
 import hvgui.engine.procedures.storage.expand_disk
 import hvgui.engine.procedures.storage.extend_volume
 import hvgui.engine.procedures.storage.guest_disks
+import hvgui.engine.procedures.storage.guest_write
 import hvgui.engine.procedures.storage.pool
 import hvgui.engine.procedures.storage.sans
 import hvgui.engine.procedures.storage.shared_volumes

@@ -77,37 +77,57 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
     if not growing:
         return
     bytes_per_disk = int(new_bytes_per_second * seconds / len(growing))
-    grown_vm = vm
     finds_room = True
-    pauses_all = world.cluster.profile.failures.full_volume_pauses_all
     for disk in growing:
         rewritten_bytes = _rewritten_bytes(vm, disk, seconds)
-        # Where a full volume pauses all its VMs, files stop growing just past the point at which that happens.
-        left_bytes = CRITICAL_FREE_BYTES - 1 if pauses_all else 0
-        grown_bytes = with_room(world, disk, bytes_per_disk + rewritten_bytes, left_bytes=left_bytes)
-        finds_room = finds_room and grown_bytes == min(
-            bytes_per_disk + rewritten_bytes, disk.size_bytes - disk.file_bytes
-        )
-        if not grown_bytes:
-            continue
-        larger = replace(
-            disk,
-            file_bytes=disk.file_bytes + grown_bytes,
-            rewritten_bytes=disk.rewritten_bytes + min(rewritten_bytes, grown_bytes),
-        )
-        disks = tuple(larger if other.slot == disk.slot else other for other in grown_vm.disks)
-        grown_vm = replace(grown_vm, disks=disks)
-        update_shared_disk(world, vm, larger)
-        occupy_beside(world, disk, grown_bytes)
-        if disk.volume is None:
-            # A LUN's free space is derived from the records, so the next disk sees this one's growth.
-            world.cluster.put(grown_vm)
-            if disk.lun is not None:
-                _watch_lun(world, disk.lun, grown_bytes)
-    if grown_vm is not vm:
-        world.cluster.put_alike(grown_vm)
-    if not finds_room and not pauses_all and vm.state is VmState.RUNNING:
-        record_updates.stop_critical(world, vm.id, without_room(world.cluster, grown_vm), lacks_room=True)
+        lacking_bytes = _grow_file(world, vm.id, disk, bytes_per_disk + rewritten_bytes, rewritten_bytes)
+        finds_room = finds_room and not lacking_bytes
+    if not finds_room:
+        _pause_without_room(world, vm.id)
+
+
+def grow_for_write(world: World, vm: VirtualMachine, disk: VirtualDisk, new_bytes: int) -> int:
+    """Add new data to one growing disk. Return how much of it has found no room."""
+    lacking_bytes = _grow_file(world, vm.id, disk, new_bytes)
+    if lacking_bytes:
+        _pause_without_room(world, vm.id)
+    return lacking_bytes
+
+
+def _grow_file(world: World, vm_id: VmId, disk: VirtualDisk, wanted_bytes: int, rewritten_bytes: int = 0) -> int:
+    """Enlarge a file, and book that in its place. Return what the place had no room for."""
+    cluster = world.cluster
+    # Where a full volume pauses all its VMs, files stop growing just past the point at which that happens.
+    left_bytes = CRITICAL_FREE_BYTES - 1 if cluster.profile.failures.full_volume_pauses_all else 0
+    grown_bytes = with_room(world, disk, wanted_bytes, left_bytes=left_bytes)
+    lacking_bytes = max(0, min(wanted_bytes, disk.size_bytes - disk.file_bytes)) - grown_bytes
+    if not grown_bytes:
+        return lacking_bytes
+    larger = replace(
+        disk,
+        file_bytes=disk.file_bytes + grown_bytes,
+        rewritten_bytes=disk.rewritten_bytes + min(rewritten_bytes, grown_bytes),
+    )
+    vm = cluster.vms[vm_id]
+    grown_vm = replace(vm, disks=tuple(larger if other.slot == disk.slot else other for other in vm.disks))
+    update_shared_disk(world, vm, larger)
+    occupy_beside(world, disk, grown_bytes)
+    if disk.volume is not None:
+        cluster.put_alike(grown_vm)
+        return lacking_bytes
+    # A LUN's free space is derived from the records, so the next disk sees this one's growth.
+    cluster.put(grown_vm)
+    if disk.lun is not None:
+        _watch_lun(world, disk.lun, grown_bytes)
+    return lacking_bytes
+
+
+def _pause_without_room(world: World, vm_id: VmId) -> None:
+    """Pause a VM whose file couldn't grow. Where a full volume pauses all its VMs, `lost_access` does that."""
+    cluster = world.cluster
+    vm = cluster.vms[vm_id]
+    if vm.state is VmState.RUNNING and not cluster.profile.failures.full_volume_pauses_all:
+        record_updates.stop_critical(world, vm_id, without_room(cluster, vm), lacks_room=True)
 
 
 def update_shared_disk(world: World, vm: VirtualMachine, disk: VirtualDisk) -> None:

@@ -63,6 +63,6 @@ def _open(job: Job[Any], shown_vm: VmId | None, context: CommandContext) -> None
 
 def _open_dialog_of(job: Job[Any], context: CommandContext) -> JobDialog[Any] | None:
     for dialog in context.parent.findChildren(JobDialog):
-        if dialog.job is job and dialog.isVisible():
+        if dialog.shows_job(job) and dialog.isVisible():
             return dialog
     return None

@@ -119,8 +119,8 @@ _STEPS = (
     Suggestion(
         "add disk",
         "Add a disk",
-        "Adds a disk to a running VM. Try other conditions there shows what slower storage would do.",
-        "vm.add-disk#watch",
+        "Adds a disk to a running VM, whose guest can then write to it.",
+        "vm.add-disk",
         _vm_with_data_disk,
         (AddDisks,),
     ),

@@ -10,9 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import NEW_DISK, Controller, DiskKey, DiskKind, Slot
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.measurements.copy_speeds import san_of
 from hvgui.cluster.rules.storage.new_files import folder_on_drive
-from hvgui.cluster.rules.storage.offloading import zeroing_offload
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.guests import bus_order, is_blank
 from hvgui.cluster.values.ids import LunId
@@ -30,10 +28,6 @@ from hvgui.requests.checks.disks.disk_plan import (
 )
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.storage.disks import AddDisks
-
-_SIZES_TO_WATCH_GIB = (2, 4, 8, 16, 32, 64, 128)
-_SECONDS_TO_WATCH = 28
-"""At least this long at the full speed of the storage, so that writing takes three times as long as formatting."""
 
 
 class DiskSource(enum.Enum):
@@ -141,16 +135,6 @@ class DiskEntry(msgspec.Struct, frozen=True):
 def proposed_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = ()) -> str:
     """Return a free name with the number that the guest will give the disk, such as `SQL01-disk2` for its third."""
     return free_disk_name(cluster, vm, taken, counts_from=0)
-
-
-def entry_to_watch(cluster: Cluster, vm: VirtualMachine) -> DiskEntry:
-    """Return a fixed-size disk that takes long enough to follow in the graph, however fast the VM's storage is."""
-    san = san_of(cluster, vm.disks[0]) if vm.disks else None
-    if san is None or zeroing_offload(cluster, vm.disks[0]).is_metadata_only:
-        return DiskEntry()  # With ReFS or ODX, nothing would be written.
-    wanted_bytes = san.bytes_per_second * _SECONDS_TO_WATCH
-    size_gib = next((size for size in _SIZES_TO_WATCH_GIB if size * GIB >= wanted_bytes), _SIZES_TO_WATCH_GIB[-1])
-    return DiskEntry(kind=DiskKind.FIXED, size_bytes=size_gib * GIB)
 
 
 def request_for(cluster: Cluster, vm: VirtualMachine, entries: Sequence[DiskEntry]) -> AddDisks:

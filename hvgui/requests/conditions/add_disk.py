@@ -140,8 +140,8 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
             "D12",
             "The guest brings the disk online",
             Handling.CANNOT_KNOW,
-            "Bring it online in the guest. For Linux, hvgui creates dynamic disks with blocks of 1 MB.",
-            codes=("unused-in-guest",),
+            "Bring it online in the guest. In Linux, mount it by its UUID; a dynamic disk gets blocks of 1 MB.",
+            codes=("unused-in-guest", "mount-by-uuid"),
         ),
     ),
 )

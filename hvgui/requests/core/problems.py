@@ -59,7 +59,8 @@ REDIRECTED_SHARED_DISK = "redirected-shared-disk"
 """Only a note, because that is the usual way of such a volume. The trial tells whether the guest then starves."""
 PEAK_ABOVE_MEANS = "peak-above-means"
 CHECKPOINT_MEMORY = "checkpoint-memory"
-"""The codes of three warnings that are only information, and color no answer."""
+MOUNT_BY_UUID = "mount-by-uuid"
+"""The codes of four warnings that are only information, and color no answer."""
 
 UNNAMED = "(no name)"
 """The subject of a warning about a new object, whose form is checked before a name was entered."""
@@ -210,6 +211,7 @@ _DOING = {
     TaskKind.APPLY_SNAPSHOT: "is returning to a snapshot",
     TaskKind.STORAGE_MIGRATION: "is moving its storage",
     TaskKind.EXPAND_DISK: "is expanding a disk",
+    TaskKind.GUEST_WRITE: "is trying a drive",
     TaskKind.RESTART: "is restarting",
     TaskKind.RESIZE: "is restarting with another size",
     TaskKind.MEMORY_RESTART: "is restarting with other memory settings",

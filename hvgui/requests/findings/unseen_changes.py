@@ -135,7 +135,7 @@ def unread_facts_of_disks(cluster: Cluster, effect: Effect) -> Iterator[JobBlind
 
 def _guest_advice(cluster: Cluster, vm: VirtualMachine) -> str:
     if is_linux(vm.guest):
-        return "Mount it in the guest. A new dynamic disk gets blocks of 1 MB, which suit Linux."
+        return "Mount it by its UUID. A new dynamic disk gets blocks of 1 MB, which suit Linux."
     offline = "Windows Server may keep it offline until you bring it online in Disk Management."
     if not source_of(cluster, RecordFact.GUEST_SYSTEM, vm).is_known:
         return f"The guest is assumed to run Windows. {offline}"

@@ -175,7 +175,8 @@ class AddDiskCommands:
         vm = self.plan.vm
         size = format_bytes(guest_disk.disk.size_bytes)
         if is_linux(vm.guest):
-            return comment(f"In the guest of {vm.name}, find the blank disk of {size} with lsblk, and format it.")
+            steps_in_guest = f"find the blank disk of {size} with lsblk, format it, and mount it by its UUID"
+            return comment(f"In the guest of {vm.name}, {steps_in_guest}.")
         number = str(guest_disk.number)
         advice = "check the number with Get-Disk and run"
         style = guest_disk.contents.style or PartitionStyle.MBR

@@ -29,7 +29,7 @@ from hvgui.cluster.values.windows_paths import file_name_of, is_on_share
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.assumptions import heartbeat_warnings
-from hvgui.requests.checks.disks.added_disk_warnings import protection_problems
+from hvgui.requests.checks.disks.added_disk_warnings import mounting_advice, protection_problems
 from hvgui.requests.checks.disks.disk_plan import DiskPlan, DiskToAdd, ExistingDisk, NewDisk, children_of
 from hvgui.requests.checks.disks.disk_slots import bus_problem, slot_text
 from hvgui.requests.checks.disks.needed_files import (
@@ -127,6 +127,7 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
             problems += _format_problems(plan)
         problems += heartbeat_warnings(vm, "it doesn't see a disk that is added while it runs")
         problems += protection_problems(plan, replicates=self.replicate)
+        problems += mounting_advice(plan)
         problems += unread_disks_warnings(cluster, (vm,), "which locations and drive letters are free", "place-taken")
         return tuple(dict.fromkeys(problems))
 

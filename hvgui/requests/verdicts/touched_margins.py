@@ -71,10 +71,20 @@ def _list_places(cluster: Cluster, changes: Sequence[_Change]) -> Iterator[Stora
             continue
         known = set(map(_space_claim, old.disks))
         yield from places_of(cluster, (disk for disk in new.disks if _space_claim(disk) not in known))
+        yield from places_of(cluster, _list_filled_disks(old, new))
         if new.folders != old.folders:
             yield from _places_of_moved_folders(cluster, old, new)
         if new.assigned_bytes and file_bytes_at_boot(cluster.profile, new) > file_bytes_at_boot(cluster.profile, old):
             yield memory_file_place(cluster, new)
+
+
+def _list_filled_disks(old: VirtualMachine, new: VirtualMachine) -> Iterator[VirtualDisk]:
+    """Yield the disks whose files have grown because the guest has stored more. Its usual growth has no such record."""
+    for before, disk in zip(old.disks, new.disks, strict=False):
+        if before.contents is None or disk.contents is None or disk.file_bytes <= before.file_bytes:
+            continue
+        if disk.contents.used_bytes > before.contents.used_bytes:
+            yield disk
 
 
 def _places_of_moved_folders(cluster: Cluster, old: VirtualMachine, new: VirtualMachine) -> list[StoragePlace]:

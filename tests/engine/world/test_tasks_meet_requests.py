@@ -34,6 +34,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.storage.guest_write import WriteInGuest
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
@@ -87,6 +88,7 @@ TASKS: dict[str, tuple[TaskKind, tuple[Request, ...]]] = {
         TaskKind.EXPAND_DISK,
         (AddDisks(VM, new_disks(VOLUME2)), ExpandDisk(VM, (Controller.SCSI, 0, 1), 2 * SIZE)),
     ),
+    "write in a guest": (TaskKind.GUEST_WRITE, (WriteInGuest(VM, (Controller.SCSI, 0, 0), SIZE // 4),)),
     "snapshot": (TaskKind.SNAPSHOT, WITH_MEMORY),
     "apply": (TaskKind.APPLY_SNAPSHOT, (*WITH_MEMORY, ApplySnapshot(VM, 1, takes_first=True))),
     "merge": (TaskKind.MERGE, (*WITH_MEMORY, DeleteSnapshot(VM, 1))),

@@ -18,6 +18,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.storage.guest_write import WriteInGuest
 from hvgui.requests.storage.shared_volumes import MoveCoordinator
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm
@@ -49,6 +50,10 @@ BEGUN: dict[str, tuple[Request, ...]] = {
     "save": (SaveVm(VM),),
     "add disks": (AddDisks(VM, (replace(FIXED, size_bytes=4 * GIB),), format=True),),
     "expand a disk": (AddDisks(VM, (FIXED,)), TurnOffVm(VM), ExpandDisk(VM, (Controller.SCSI, 0, 0), 14 * GIB)),
+    "write in a guest": (
+        AddDisks(VM, (replace(FIXED, kind=DiskKind.DYNAMIC),), format=True),
+        WriteInGuest(VM, (Controller.SCSI, 0, 0), 2 * GIB),
+    ),
     "snapshot": (TakeSnapshot(VM),),
     "merge": (TakeSnapshot(VM), DeleteSnapshot(VM, 1), TurnOffVm(VM)),
     "clone": (TurnOffVm(VM), CloneVm(vm=VM, name="copy", guid="00000000-0000-0000-0000-00000000000c")),

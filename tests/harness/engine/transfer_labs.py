@@ -17,6 +17,7 @@ from msgspec import structs
 from hvgui import Lab
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
 from hvgui.cluster.values.units import GIB
+from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 
 NODES = ("A", "B", "C")
@@ -241,6 +242,18 @@ def _expand_disk(hardware: Hardware, guest: Guest, random: Random) -> Job:
     return Job(guest.name, begin, (load,), ((guest.node, home),), add_small_disk)
 
 
+def _write_in_guest(hardware: Hardware, guest: Guest, random: Random) -> Job:
+    home = _other_home(guest, random)
+    disk = {"kind": "dynamic", "name": "empty", "size": 2 * DISK_BYTES, **_at(home, {"node": guest.node})}
+    prepare = _asking("add-disks", vm=guest.name, disks=[disk], format=True)
+
+    def begin(lab: Lab) -> Any:
+        slot = slot_text(lab.vms[guest.name].disks[-1].slot)
+        return lab.ask("write-in-guest", vm=guest.name, slot=slot, size=DISK_BYTES)
+
+    return Job(guest.name, begin, (hardware.access(guest.node, home, DISK_BYTES),), ((guest.node, home),), prepare)
+
+
 def _new_vm(hardware: Hardware, guest: Guest, random: Random) -> Job:
     home = random.choice(("first", "second"))
     name = f"NEW-{guest.name}"
@@ -408,6 +421,7 @@ JOBS: dict[str, Callable[[Hardware, Guest, Random], Job]] = {
     "move-on-image": _move_on_image,
     "move-one-disk": _move_one_disk,
     "save-apart": _save_apart,
+    "write-in-guest": _write_in_guest,
 }
 
 

@@ -15,6 +15,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings, StopAction
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.quorum import with_assigned_votes
+from hvgui.cluster.values.units import MIB
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -28,6 +29,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.storage.guest_write import WriteInGuest
 from hvgui.requests.storage.pool import EnableStorageMaintenance
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.storage.shared_volumes import TakeVolumeOffline, TurnOnMaintenance
@@ -72,6 +74,7 @@ ACTIONS: dict[type[Request], set[RequestAction]] = {
     AddDisks: _WRITE | {RequestAction.CONFIGURE, RequestAction.ATTACH},
     **dict.fromkeys((ImportVm, NewVm), _WRITE | {RequestAction.CREATE}),
     CloneVm: _WRITE | {RequestAction.COPY, RequestAction.CREATE},
+    WriteInGuest: _WRITE,
     RecordExport: {RequestAction.COPY},
     **dict.fromkeys((SetDvdDrive, SetNotes), frozenset({RequestAction.CONFIGURE})),
     **dict.fromkeys((CrashNode, HangClusterService), _START),
@@ -97,7 +100,7 @@ VM_SETTINGS = frozenset(_VM_SETTINGS.split())
 _WITHOUT_EFFECTS = """
 accept-risk add-affinity-rule add-csv add-drives add-file-share add-node add-node-memory add-readings add-switch
 bring-volume-online cancel-add-disks cancel-expand-disk cancel-import cancel-maintenance cancel-memory-change
-cancel-restart
+cancel-restart cancel-write-in-guest
 cancel-migration cancel-snapshot cancel-storage change-drive-letter change-tags clear-quarantine confirm-table
 correct-drive-space correct-memory-writes correct-node-memory correct-node-processors correct-san-speed
 correct-vm-size correct-volume-size create-lun create-partition create-volume delete-disk-file delete-partition
@@ -187,6 +190,7 @@ def _of_vm(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[Request, Clus
     yield RecordExport(vm.id, "D:\\Exports"), cluster
     for disk in vm.disks:
         yield ExpandDisk(vm.id, disk.slot, disk.size_bytes + GIB), _with(cluster, _off(vm))
+        yield WriteInGuest(vm.id, disk.slot, MIB), cluster
     for volume in cluster.volumes:
         copy = CloneVm(vm.id, "Copy", _GUID, volume=volume, generalised=True)
         yield copy, cluster

@@ -73,6 +73,7 @@ from hvgui.requests.storage.correct_speed_and_space import (
 )
 from hvgui.requests.storage.expand_disk import CancelExpandDisk, ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
+from hvgui.requests.storage.guest_write import CancelWriteInGuest, WriteInGuest
 from hvgui.requests.storage.pool import (
     AddDrives,
     CreateVolume,
@@ -267,6 +268,8 @@ ONE_OF_EACH: tuple[Request, ...] = (
     ExtendLun(LunId(0), 9_000 * GIB),
     ExpandDisk(VM, (Controller.IDE, 0, 0), 500 * GIB, extend_volume=True),
     CancelExpandDisk(task=TaskId(0)),
+    WriteInGuest(VM, (Controller.IDE, 0, 0), GIB),
+    CancelWriteInGuest(task=TaskId(0)),
     AcceptRisk("no-witness", "Comes in March"),
     EnableStorageMaintenance(node=NODE),
     DisableStorageMaintenance(node=NODE),

@@ -83,6 +83,8 @@ def _recorded_limit(dialog: JobDialog, label: str) -> float | None:
         return shown.value if shown.value in rates else None
     if label.startswith("Limit of "):
         return next(san.bytes_per_second for san in cluster.sans.values() if label == f"Limit of {san.name}")
+    if label == "What the guest sees":
+        return next(disk.size_bytes for disk in dialog.job.vm.disks if disk.slot == dialog.form.try_drive.job.slot)
     if type(dialog.job).__name__ != "MemoryJob":
         return None
     outlook = dialog.job.outlook

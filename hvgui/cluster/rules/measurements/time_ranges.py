@@ -82,6 +82,7 @@ class WorkKind(enum.Enum):
     ZEROS = enum.auto()
     MERGE = enum.auto()
     SAVED_STATE = enum.auto()
+    GUEST_WRITE = enum.auto()
 
 
 class Way(NamedTuple):
@@ -322,7 +323,8 @@ def _seconds_if_unknown_odx(
 ) -> float | None:
     """Return the time with ODX, if that isn't known and would matter."""
     san = san_of(cluster, file)
-    if san is None or source_of(cluster, RecordFact.ODX, san).is_known or kind is WorkKind.SAVED_STATE:
+    comes_from_memory = kind in (WorkKind.SAVED_STATE, WorkKind.GUEST_WRITE)
+    if san is None or source_of(cluster, RecordFact.ODX, san).is_known or comes_from_memory:
         return None
     if original is not None and san_of(cluster, original) is not san:
         return None  # An array only copies within itself.

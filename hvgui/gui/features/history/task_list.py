@@ -53,6 +53,7 @@ _PROGRESS_TEXTS = {
     Phase.COPYING: "Copying, {percent} % of pass {number}",
     Phase.CREATING_DISKS: "Creating disks, file {number}: {percent} %",
     Phase.EXPANDING: "Expanding: {percent} %",
+    Phase.WRITING: "Writing: {percent} %",
     Phase.FORMATTING: "Formatting, disk {number}: {percent} %",
     Phase.COPYING_FILES: "Copying files, file {number}: {percent} %",
 }

@@ -25,6 +25,7 @@ from hvgui.requests.core.problems import (
     CHECKPOINT_MEMORY,
     FILLS_VOLUME,
     MAXIMUM_ABOVE_NODE,
+    MOUNT_BY_UUID,
     PEAK_ABOVE_MEANS,
     REDIRECTED_BY_REFS,
     REDIRECTED_SHARED_DISK,
@@ -38,7 +39,14 @@ from hvgui.requests.core.problems import (
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.request_warnings import endangering, warnings_on
 
-_ALWAYS_NOTES = (MAXIMUM_ABOVE_NODE, PEAK_ABOVE_MEANS, CHECKPOINT_MEMORY, REDIRECTED_BY_REFS, REDIRECTED_SHARED_DISK)
+_ALWAYS_NOTES = (
+    MAXIMUM_ABOVE_NODE,
+    PEAK_ABOVE_MEANS,
+    CHECKPOINT_MEMORY,
+    REDIRECTED_BY_REFS,
+    REDIRECTED_SHARED_DISK,
+    MOUNT_BY_UUID,
+)
 _NOTES_ON_MANY_MOVES = (
     "saved-by-drain",
     "vms-move",

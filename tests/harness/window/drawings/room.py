@@ -93,7 +93,7 @@ def _of_space_for_disks(dialog: JobDialog) -> Iterator[Pair]:
         for volume in cluster.volumes.values():
             if volume.name == chart.picture.subject:
                 new_bytes = sum(disk.file_bytes for disk in disks if disk.volume == volume.id)
-                with_job, without_job = (points[0][1] for _, points in chart._curves[1:])
+                with_job, without_job = (points[0][1] for _, points in chart._curves[1:3])
                 yield Pair("the space without the job", without_job, volume.used_bytes, _GROWTH_SHARE)
                 yield Pair("the space with the job", with_job, volume.used_bytes + new_bytes, _GROWTH_SHARE)
 

@@ -4,7 +4,9 @@ import pytest
 
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.values.units import GIB
+from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from tests.harness.clusters.changed_clusters import cluster_of, vm_on
@@ -40,3 +42,13 @@ def test_only_a_checkpoint_that_stays_would_detach_the_new_disk(checkpoints, war
     problems = AddDisks(plain.id, (NewDisk(DiskKind.DYNAMIC, "data", 10 * GIB, volume=0),)).check(cluster)
 
     assert ("older-checkpoints" in {problem.code for problem in problems}) == warns
+
+
+@pytest.mark.parametrize(("system", "is_advised"), [("Ubuntu 24.04", True), ("Windows Server 2022", False)])
+def test_only_linux_is_advised_to_mount_by_uuid_and_that_colors_nothing(system, is_advised):
+    vm = vm_on(0, guest=Guest(system))
+
+    problems = AddDisks(vm.id, (NewDisk(DiskKind.DYNAMIC, "data", 10 * GIB, volume=0),)).check(cluster_of(vm))
+
+    advice = [remark for remark in caveats_of(problems) if "by its UUID" in remark.text]
+    assert [remark.rating.is_trouble for remark in advice] == [False] * is_advised

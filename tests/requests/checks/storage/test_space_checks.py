@@ -115,6 +115,8 @@ WRITES: dict[str, Callable[[Lab, str], Request]] = {
     "start": _start,
 }
 _THROUGH_THE_SAME_CHECK = {"merge-snapshots", "quick-migrate"}
+_NEVER_REFUSED = {"write-in-guest"}
+"""A guest can't see the space of its file. See `test_guest_write.py` for what a full volume does."""
 
 
 def _needed_gib(kind: str) -> int:
@@ -144,7 +146,7 @@ def test_every_request_that_writes_has_a_case() -> None:
     writes = re.compile(r"\b(writing|writing_in|writing_disks|saving)\(")
     kinds = {tag for tag, kind in REQUEST_TYPES.items() if writes.search(inspect.getsource(kind.effects))}
     assert len(kinds) > 8
-    assert kinds <= WRITES.keys() | _THROUGH_THE_SAME_CHECK, (
+    assert kinds <= WRITES.keys() | _THROUGH_THE_SAME_CHECK | _NEVER_REFUSED, (
         "The request writes files: add a case to WRITES in this file, or list it in _THROUGH_THE_SAME_CHECK."
     )
 

@@ -105,7 +105,7 @@ remove-controller remove-disk rename-snapshot rename-vm resume set-adapter set-c
 set-domain-controller set-dvd-drive set-failover-policy set-integration-services set-load set-move-type set-notes
 set-owners set-preferred-site set-processors set-start-order set-template set-vm-resiliency update-vm-version
 crash-cluster-service crash-node cut-link fail-lun fail-path fail-san hang-cluster-service partition-network
-enable-storage-maintenance evict-node new-vm take-volume-offline turn-on-maintenance
+enable-storage-maintenance evict-node new-vm take-volume-offline turn-on-maintenance write-in-guest
 """
 """The requests on VMs that neither move, save, shut down nor copy one: settings, work inside a guest, and failures."""
 

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.migration.migrate.experiment.view import MigrationExperimentView
@@ -39,7 +40,7 @@ def _watches(user: Newcomer, dialog: JobDialog, chart: LiveChart) -> float:
         assert all(step.state is StepState.CURRENT for step in steps.steps if steps.caption_of(step))
     assert job.phase is JobPhase.DONE
     # The start of a new guest is only in the list of steps.
-    assert chart.drawing.end_seconds > job.written_ns / NANOSECONDS > job.times.began_seconds
+    assert chart.drawing.end_seconds > job.written_ns / NANOSECONDS >= job.times.began_seconds
     return seconds
 
 
@@ -63,7 +64,8 @@ def test_each_job_stays_in_view_and_the_migration_has_three_passes(newcomer: New
     seen = guest_disks(dialog.job.vm)[-1]
     name = f"{dialog.job.vm.name}-disk{seen.number}"
     assert (dialog.graphs.slots.cards[-1].title, seen.disk.name) == (name, f"{name}.vhdx")
-    assert chart.curve("Written").measured[1][-1] == pytest.approx(seen.disk.size_bytes, rel=0.01)
+    assert seen.disk.kind is DiskKind.DYNAMIC, "the same disk as after a right click"
+    assert dialog.form.try_drive.isVisible()
     dialog.close()
 
     dialog, chart = _opens(user, "import")

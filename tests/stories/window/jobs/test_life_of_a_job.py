@@ -17,6 +17,7 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.features.storage.disks.try_drive.job import GuestWriteJob
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
@@ -482,7 +483,7 @@ def test_job_on_hardware_opens_after_the_lab_was_reopened(user, qtbot):
 @pytest.mark.checklist
 @pytest.mark.thorough
 def test_story_has_every_kind_of_job(qtbot, furnished):
-    kinds = set()
+    kinds = {GuestWriteJob}  # No command opens it. Its life is told in `test_try_the_drive.py`.
     app = furnished(sample("hyperconverged"))
     cure = JobCase("vm.live-migrate-ask#compatibility")  # Its life is told in `test_refusal_remedies.py`.
     for case in (cure, *CASES.values(), *CASES_WITHOUT_LAB_TIME.values()):

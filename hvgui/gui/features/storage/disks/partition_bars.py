@@ -24,6 +24,7 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
@@ -34,6 +35,7 @@ _GAP = 6
 _PADDING = 10
 _ICON_SIZE = 16
 _STRIPE_HEIGHT = 4
+_GAUGE_HEIGHT = 6
 _NEW_PART = -1
 
 
@@ -84,6 +86,15 @@ class BarPart(NamedTuple):
     lines: list[str]
     look: PartLook
     done_share: float = 0.0
+    used_share: float | None = None
+    """If it's known, a small bar is a gauge below its text."""
+
+
+def usage_part(seen: GuestDisk, letters: str, look: PartLook) -> BarPart:
+    """Return a whole disk with how much the guest has stored on it: `F: 13 of 100 GB`."""
+    used_bytes = seen.contents.used_bytes
+    text = f"{letters} {part_of(used_bytes, seen.disk.size_bytes)}".lstrip()
+    return BarPart(0, 1, [text], look, used_share=min(1.0, used_bytes / seen.disk.size_bytes))
 
 
 class DiskRow(NamedTuple):
@@ -242,6 +253,9 @@ class DiskBars(PaintedChart):
             dashed_box(painter, area, 5, inks.accent, part.done_share)
             self._write_lines(painter, words_area, part.lines, inks.accent, inks.accent)
             return
+        if part.used_share is not None:
+            self._paint_gauge(painter, part, area, part.used_share)
+            return
         ground, stripe = {
             PartLook.VOLUME: (inks.scheme.blue_band, inks.accent),
             PartLook.ARRIVED: (inks.scheme.green_band, inks.tone(Rating.GOOD)),
@@ -254,6 +268,15 @@ class DiskBars(PaintedChart):
         box(painter, area, 4, QColor(ground), inks.accent if is_selected else inks.border)
         box(painter, QRectF(area.left(), area.top(), area.width(), _STRIPE_HEIGHT), 1, stripe)
         self._write_lines(painter, words_area.adjusted(0, _STRIPE_HEIGHT, 0, 0), part.lines, inks.text, quiet)
+
+    def _paint_gauge(self, painter: QPainter, part: BarPart, area: QRectF, used_share: float) -> None:
+        inks = self.inks
+        words_area = QRectF(area.left(), area.top(), area.width(), self.fontMetrics().height() + _GAP / 2)
+        self._write_lines(painter, words_area, part.lines, inks.text, inks.muted)
+        gauge = QRectF(area.left(), words_area.bottom() + _GAP / 2, area.width(), _GAUGE_HEIGHT)
+        box(painter, gauge, _GAUGE_HEIGHT / 2, inks.border)
+        gauge.setWidth(max(_GAUGE_HEIGHT, used_share * gauge.width()))
+        box(painter, gauge, _GAUGE_HEIGHT / 2, inks.tone(Rating.GOOD) if part.look is PartLook.ARRIVED else inks.accent)
 
     def _write_lines(self, painter: QPainter, area: QRectF, lines: list[str], ink: QColor, quiet: QColor) -> None:
         inks = self.inks

@@ -12,7 +12,7 @@ from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Figure, Remark,
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.offloading import zeroing_offload
-from hvgui.cluster.rules.vms.guests import guest_disks, is_blank
+from hvgui.cluster.rules.vms.guests import guest_disks, is_blank, is_linux
 from hvgui.cluster.rules.vms.protection import unreplicated_disks
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
@@ -177,6 +177,8 @@ def _result(job: AddDiskJob, view: ClusterView | None) -> Brief:
         next_steps.append(tr("The guest can use {letters} now, without a restart.", letters=letters))
     elif job.vm.is_running and letters:
         next_steps.append(tr("The guest can use {letters} now.", letters=letters))
+    elif is_linux(job.vm.guest):
+        next_steps.append(counted(count, "Mount it by its UUID.", "Mount them by their UUIDs."))
     elif job.vm.is_running and any(map(is_blank, new_disks)):
         next_steps.append(counted(count, "Initialize it in Disk Management.", "Initialize them in Disk Management."))
     times = (_mark_formatting(job, mark_if_speed_is_assumed(job, time)) for time in time_figures(job))

@@ -6,9 +6,12 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
+from hvgui.gui.features.storage.disks.add_disk.space_lane import SpaceLane
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
+from hvgui.gui.features.storage.disks.try_drive.job import GuestWriteJob
 from hvgui.gui.graphs.job_bands import job_bands
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.graphs.course import JobWords, list_courses
 from hvgui.gui.jobs.graphs.graph import JobGraph
 from hvgui.gui.jobs.graphs.load_views import writing_views
@@ -22,6 +25,9 @@ from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted
 from hvgui.gui.widgets.controls import vbox
 
+_MIN_PLOT_HEIGHT = 80
+"""As that of the space below it."""
+
 
 class AddDiskGraphs(QWidget):
     """The VM's slots above the stage."""
@@ -30,19 +36,30 @@ class AddDiskGraphs(QWidget):
         super().__init__()
         self._job = job
         self.slots = SlotCards(self)
-        self.graph = JobGraph(job, self)
-        self.column = vbox(self.slots, (self.graph, 1), margins=0, spacing=10)
+        self.stage = QWidget(self)
+        self.graph = JobGraph(job, self.stage, plot_height=_MIN_PLOT_HEIGHT)
+        self.space = SpaceLane(job, self.stage)
+        self.stage.setLayout(vbox((self.graph, 1), (self.space, 1), margins=0, spacing=8))
+        self.column = vbox(self.slots, (self.stage, 1), margins=0, spacing=10)
         self.setLayout(self.column)
-        self.graph.view_selected.connect(self.draw)
+        self._write: GuestWriteJob | None = None
+        self.graph.view_selected.connect(lambda: self.draw(self._write))
 
-    def draw(self) -> None:
-        """Show the job as it is now."""
+    def draw(self, write: GuestWriteJob | None = None) -> None:
+        """Show the job as it is now, or the write that has followed it."""
         job = self._job
+        self._write = write
+        self.slots.setVisible(write is None)
+        if write is not None:
+            self.space.hide()
+            self.graph.show_views(write.views(), _phase_bands(job))
+            return
         self.slots.show_vm(job.cluster, job.vm_afterward, job.filled_shares())
         if job.written is None:
             self.graph.show_views(list_views(job), job_bands(jobs_of(job.bridge, job.vm.id), job.bridge.time_ns))
         else:
             self.graph.show_views([measured_view(job, job.written)])
+        self.space.draw()
 
 
 def words_of(job: AddDiskJob) -> JobWords:
@@ -60,14 +77,16 @@ def list_views(job: AddDiskJob) -> list[GraphView]:
         return writing_views(job, job.places, job.added.writing_bytes, words)
     if job.is_for_several:
         return []
-    courses = list_courses(job, words)
     of_guest = guest_views(job, job.vm, job.traffic, job.traffic_groups())
     if not of_guest:
-        return [phases_view(job, courses)]
+        return [phases_view(job, list_courses(job, words))]
     if job.phase is not JobPhase.DRAFTING and not job.backend.is_simulated:
         return of_guest  # No poll tells the phases of a real disk that takes no time.
-    bands = phase_bands([stretch for course in courses for stretch in course.stretches])
-    return [replace(view, bands=bands) for view in of_guest]
+    return [replace(view, bands=_phase_bands(job)) for view in of_guest]
+
+
+def _phase_bands(job: AddDiskJob) -> tuple[ShadedBand, ...]:
+    return phase_bands([stretch for course in list_courses(job, words_of(job)) for stretch in course.stretches])
 
 
 def space_change(job: AddDiskJob) -> SpaceChange:

@@ -10,7 +10,14 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.disk_traffic import disk_name, drive_letters
-from hvgui.gui.features.storage.disks.partition_bars import BarPart, DiskBars, DiskRow, PartLook, unread_disks
+from hvgui.gui.features.storage.disks.partition_bars import (
+    BarPart,
+    DiskBars,
+    DiskRow,
+    PartLook,
+    unread_disks,
+    usage_part,
+)
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.looks.any_object import vm_looks_on
 from hvgui.gui.model.vm_facts import VM_FACTS
@@ -74,7 +81,7 @@ def _parts(job: AddDiskJob, seen: GuestDisk) -> list[BarPart]:
         return _whole(tr("Formatting {size}", size=size), PartLook.COMING, done_share)
     if text := _text_without_volumes(job, seen):
         return _whole(text, PartLook.UNALLOCATED)
-    return _whole(f"{_letters(job, seen)} {size}".lstrip(), PartLook.ARRIVED if is_new else PartLook.VOLUME)
+    return [usage_part(seen, _letters(job, seen), PartLook.ARRIVED if is_new else PartLook.VOLUME)]
 
 
 def _text_without_volumes(job: AddDiskJob, seen: GuestDisk) -> str:
