@@ -12,6 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cli.files import record_of
+from hvgui.cli.switch_mappings import parse_mappings
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -30,7 +31,7 @@ from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VolumeId
+from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_clock, one_line
 from hvgui.exchange.export.configuration import file_key
 from hvgui.exchange.export.plan import ExportPlan, plan_export
@@ -117,8 +118,8 @@ def add_import_arguments(parser: argparse.ArgumentParser) -> None:
         "--network",
         action="append",
         default=[],
-        metavar='"SWITCH=NETWORK"',
-        help="connect a switch to this network; empty for no network",
+        metavar='"OLD=NEW"',
+        help="use this switch or network of the lab for a switch of the export; empty to disconnect",
     )
     parser.add_argument(
         "--generalised", action="store_true", help="give the guest of a copy a new computer name and SID"
@@ -179,7 +180,7 @@ def _found_vm_json(found_vm: FoundVm) -> dict[str, object]:
         "guest": vm.guest.system,
         "integration_components": vm.guest.integration_components,
         "snapshots": [snapshot.name for snapshot in shown(vm.snapshots)],
-        "networks": found_vm.networks,
+        "networks": found_vm.switches,
         "attached": [
             {
                 "name": disk.name,
@@ -220,7 +221,7 @@ def _text_lines(found_vm: FoundVm) -> Iterator[str]:
             size = f"{size}, the file is missing" if disk.size_bytes else "the file is missing"
         parents = f", based on {', '.join(disk.parents)}" if disk.parents else ""
         yield f"  disk       {disk.name}: {size}{parents}{controller_texts.get(disk.key, '')}"
-    for name in dict.fromkeys(found_vm.networks):
+    for name in dict.fromkeys(found_vm.switches):
         yield f"  network    {name or 'none'}"
     for snapshot in shown(vm.snapshots):
         yield f"  checkpoint {snapshot.name}"
@@ -274,7 +275,7 @@ def _result_lines(outcome: _ImportOutcome) -> Iterator[str]:
 
 def _plan_imports(options: argparse.Namespace, scan: ScanResult, cluster: Cluster) -> list[ImportPlan]:
     """Return an import plan for every VM, or for every copy of a single one."""
-    choices, nodes = _choices(options, cluster)
+    choices, nodes = _choices(options, scan, cluster)
     scratch = cluster.fork()
     plans: list[ImportPlan] = []
     for machine in scan.machines:
@@ -288,7 +289,7 @@ def _plan_imports(options: argparse.Namespace, scan: ScanResult, cluster: Cluste
     return plans
 
 
-def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoices, list[NodeId]]:
+def _choices(options: argparse.Namespace, scan: ScanResult, cluster: Cluster) -> tuple[ImportChoices, list[NodeId]]:
     nodes = [node.id for node in cluster.up_nodes]
     if options.node:
         nodes = [_find_by_name("node", options.node, list(cluster.nodes.values())).id]
@@ -303,7 +304,7 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
             volume = location.id
         else:
             lun = location.id
-    networks = _parse_networks(options.network, cluster)
+    switches = parse_mappings(options.network, scan.machines, cluster)
     choices = ImportChoices(
         node=nodes[0],
         in_place=options.in_place,
@@ -311,18 +312,18 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
         lun=lun,
         local=options.volume.casefold() == _LOCAL,
         folder=options.to_folder,
-        networks=networks,
+        switches=switches,
         generalised=options.generalised,
         without_memory=options.without_memory,
-        connect_anyway=_connect_anyway(options, networks),
+        connect_anyway=_connect_anyway(options, switches),
         processors=options.processors,
     )
     return choices, nodes
 
 
-def _connect_anyway(options: argparse.Namespace, networks: dict[str, NetworkId | None]) -> bool | None:
+def _connect_anyway(options: argparse.Namespace, switches: dict[str, str]) -> bool | None:
     """Return whether a copy that isn't generalized is connected to a network. None: the options don't say."""
-    has_chosen_network = any(network is not None for network in networks.values())
+    has_chosen_network = any(switches.values())
     if options.disconnected and has_chosen_network:
         raise BadInputError("--disconnected can't be used with a network in --network. Leave out one of them.")
     if options.disconnected:
@@ -345,18 +346,6 @@ def _find_by_name[N: _HasName](kind: str, name: str, records: Sequence[N]) -> N:
             return record
     available = ", ".join(record.name for record in records[:8]) or "none"
     raise BadInputError(f"The {kind} '{one_line(name)[:60]}' wasn't found in this lab. Available: {available}.")
-
-
-def _parse_networks(pairs: Sequence[str], cluster: Cluster) -> dict[str, NetworkId | None]:
-    mapped: dict[str, NetworkId | None] = {}
-    for pair in pairs:
-        switch, sign, network = pair.partition("=")
-        if not sign or not switch:
-            raise BadInputError(
-                f"'{one_line(pair)[:60]}' isn't a mapping. Use SWITCH=NETWORK, or SWITCH= for no network."
-            )
-        mapped[switch] = _find_by_name("network", network, list(cluster.networks.values())).id if network else None
-    return mapped
 
 
 def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_ImportOutcome]:

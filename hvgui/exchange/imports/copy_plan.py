@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hvgui.cluster.records.vm_settings import StartAction
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.imports.found_vms import FoundVm
 from hvgui.requests.balancing.host_rating import Target
 from hvgui.requests.core.problems import Problem, blockers
@@ -57,7 +57,8 @@ class CopyChoices:
     """None: each disk goes where that of the original is, or was."""
     folder: str = ""
     """On the node's own drive. Empty: the default."""
-    networks: Mapping[str, NetworkId | None] = field(default_factory=dict)
+    switches: Mapping[str, str] = field(default_factory=dict)
+    """See `ImportChoices`."""
     node: NodeId | None = None
     """None: the best node for each VM."""
     shown_node: NodeId | None = None

@@ -381,7 +381,7 @@ class CopyPlanning:
             lun=place.lun,
             local=chosen is not None and place.is_local,
             folder=folder,
-            networks=choices.networks,
+            switches=choices.switches,
             generalised=choices.generalised,
             connect_anyway=choices.connect_anyway,
             without_memory=choices.without_memory,

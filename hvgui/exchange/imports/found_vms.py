@@ -1,7 +1,7 @@
 """The VMs that an import found, and the checks of their values."""
 
 import enum
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -9,7 +9,7 @@ import msgspec
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import LETTERS, Controller, DiskContents, DiskKind, VirtualDisk
-from hvgui.cluster.records.vm_settings import GuestMemory
+from hvgui.cluster.records.vm_settings import GuestMemory, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import MAX_FIGURE, is_valid_region, out_of_range
 from hvgui.cluster.values.names import list_names
@@ -103,6 +103,17 @@ class FoundVm(msgspec.Struct, frozen=True):
     def is_importable(self) -> bool:
         """Return whether the VM can be imported."""
         return not blockers(self.problems)
+
+    @property
+    def switches(self) -> tuple[str, ...]:
+        """Return the name of each adapter's switch; empty: none."""
+        return switches_of(self.machine.adapters, self.networks)
+
+
+def switches_of(adapters: Sequence[NetworkAdapter], networks: Sequence[str]) -> tuple[str, ...]:
+    """Return the names of the switches. An export of hvgui has that of a network, unless its adapter has another."""
+    padded = (*networks, *[""] * len(adapters))
+    return tuple(adapter.switch or network for adapter, network in zip(adapters, padded, strict=False))
 
 
 class ScanResult(msgspec.Struct, frozen=True):

@@ -8,11 +8,12 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
-from hvgui.cluster.rules.network.switches import free_macs, joined_to_switch, possible_switches
+from hvgui.cluster.rules.network.switches import free_macs, switch_for_import
 from hvgui.cluster.rules.storage.new_files import new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.carried_fields import as_copy, with_changed_checkpoints, with_shared_discs
@@ -24,7 +25,7 @@ from hvgui.cluster.values.units import one_line
 from hvgui.cluster.values.windows_paths import is_below
 from hvgui.exchange.export.configuration import file_key
 from hvgui.exchange.export.plan import DISKS, MACHINES, disk_mark, safe_file_name
-from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, SourceFormat
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, SourceFormat, switches_of
 from hvgui.exchange.imports.source_files import disk_folders
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.disks.disk_plan import extension
@@ -35,7 +36,7 @@ from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.create_and_delete import has_generation_2
 from hvgui.requests.vms.import_and_clone import ImportVm, ejection_text, without_role_on_host
 
-_NO_NETWORKS: Mapping[str, NetworkId | None] = {}
+_NO_SWITCHES: Mapping[str, str] = {}
 
 _FOREIGN_FORMATS = (SourceFormat.OVF, SourceFormat.LIBVIRT, SourceFormat.PROXMOX)
 
@@ -63,8 +64,8 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
     """
     subfolder: str = ""
     """A folder below the destination. Empty: named after the VM."""
-    networks: Mapping[str, NetworkId | None] = _NO_NETWORKS
-    """The network for each switch, or None for no network. An unlisted switch maps to the network with its name."""
+    switches: Mapping[str, str] = _NO_SWITCHES
+    """The cluster's switch for each one of the export; empty: disconnected. An unlisted one is matched by its name."""
     name: str = ""
     """Empty: the original name, or the next free name based on it."""
     generalised: bool = False
@@ -130,6 +131,15 @@ def _as_generation_1(vm: VirtualMachine) -> VirtualMachine:
 
     tree = tuple(replace(snapshot, disks=moved(snapshot.disks)) for snapshot in vm.snapshots)
     return replace(vm, generation=1, disks=moved(vm.disks), snapshots=tree)
+
+
+def _plugged_into(cluster: Cluster, adapter: NetworkAdapter, switch: VirtualSwitch | None) -> NetworkAdapter:
+    """Return an adapter on a switch, or disconnected. One that has only named its network still does if it can."""
+    if switch is None:
+        return replace(adapter, network=None, switch=None if adapter.switch else adapter.switch)
+    is_named_after_network = switch.network is not None and cluster.networks[switch.network].name == switch.name
+    name = "" if is_named_after_network and adapter.switch != switch.name else switch.name
+    return replace(adapter, network=switch.network, switch=name)
 
 
 class _Location(msgspec.Struct, frozen=True):
@@ -211,7 +221,7 @@ class _ImportPlanner:
         vm = replace(vm, name=name, owner=choices.node, guid=choices.guid or original.guid)
         if vm.state is VmState.SAVED:
             vm = self._without_unusable_memory(vm)
-        vm = replace(vm, guest=self._guest(original), adapters=self._adapters(vm.adapters))
+        vm = replace(vm, guest=self._guest(original), adapters=self._own_adapters(vm.adapters))
         vm = self._with_placed_files(self._with_owners(vm))
         for disc in original.discs:
             if disc not in vm.discs:
@@ -284,40 +294,27 @@ class _ImportPlanner:
             return replace(guest, identity="", computer_name="")
         return replace(guest, identity=identity_of(original), computer_name=computer_name_of(original))
 
-    def _adapters(
-        self, adapters: tuple[NetworkAdapter, ...], names: tuple[str, ...] | None = None
-    ) -> tuple[NetworkAdapter, ...]:
-        """Return the adapters connected to this cluster's networks.
+    def _own_adapters(self, adapters: tuple[NetworkAdapter, ...]) -> tuple[NetworkAdapter, ...]:
+        """Return the VM's adapters on this cluster's switches, and note those that have found none."""
+        switches = self._found_vm.switches
+        for adapter, name in zip(adapters, switches, strict=True):
+            if name and name not in self._choices.switches and switch_for_import(self._cluster, name) is None:
+                text = f"{adapter.name} was connected to the switch {name}, which doesn't exist in this cluster"
+                self._changed.append(f"{text}. It is imported disconnected.")
+                self._export = replace(self._export, missing_switches=(*self._export.missing_switches, name))
+        return self._connected(adapters, switches)
 
-        `names` are the networks of a snapshot's adapters. Missing networks are only reported for the VM's own.
-        """
-        external = (switch for switch in possible_switches(self._cluster) if switch.network is not None)
-        by_name = {switch.name.casefold(): switch.network for switch in external}
-        by_name |= {network.name.casefold(): network.id for network in self._cluster.networks.values()}
-        switches = (*(self._found_vm.networks if names is None else names), *[""] * len(adapters))
-        connected = []
-        for adapter, switch in zip(adapters, switches, strict=False):
-            chosen = None
-            if switch:
-                chosen = self._choices.networks.get(switch, by_name.get(switch.casefold()))
-            if chosen is not None and chosen not in self._cluster.networks:
-                raise ImportRefusedError(
-                    f"Network number {chosen} wasn't found in this cluster. Select another network."
-                )
-            is_missing = switch and chosen is None and switch not in self._choices.networks
-            if names is None and is_missing:
-                text = f"{adapter.name} was connected to {switch}, which doesn't exist in this cluster"
-                self._changed.append(f"{text}. It is imported without a network.")
-                self._export = replace(self._export, missing_switches=(*self._export.missing_switches, switch))
-            arrived = joined_to_switch(self._cluster, adapter, chosen, self._choices.node)
-            if names is None and adapter.switch and arrived.switch is None and not is_missing:
-                text = (
-                    f"{adapter.name} was connected to the virtual switch {adapter.switch}, which doesn't exist in "
-                    "this cluster"
-                )
-                self._warn_of_change("disconnected-adapter", adapter.name, f"{text}. It is imported disconnected.")
-            connected.append(arrived if self._choices.restores else replace(arrived, mac="", real_id=""))
-        return tuple(connected)
+    def _connected(self, adapters: tuple[NetworkAdapter, ...], switches: tuple[str, ...]) -> tuple[NetworkAdapter, ...]:
+        """Return adapters on the switches that were chosen for theirs, or that have the same names."""
+        arrived = []
+        for adapter, name in zip(adapters, switches, strict=True):
+            wanted = self._choices.switches.get(name, name)
+            switch = switch_for_import(self._cluster, wanted) if wanted else None
+            if switch is None and wanted and name in self._choices.switches:
+                raise ImportRefusedError(f"The switch {wanted} wasn't found in this cluster. Select another switch.")
+            plugged = _plugged_into(self._cluster, adapter, switch)
+            arrived.append(plugged if self._choices.restores else replace(plugged, mac="", real_id=""))
+        return tuple(arrived)
 
     def _snapshot(self, snapshot: Snapshot, names: tuple[str, ...], vm: VirtualMachine) -> Snapshot:
         """Return a snapshot with its files relocated.
@@ -331,7 +328,8 @@ class _ImportPlanner:
             if not self._choices.restores:
                 name = guest.computer_name or computer_name_of(original)
                 guest = replace(guest, identity=guest.identity or identity_of(original), computer_name=name)
-            held = replace(held, adapters=self._adapters(held.adapters, names), guest=guest)
+            adapters = self._connected(held.adapters, switches_of(held.adapters, names))
+            held = replace(held, adapters=adapters, guest=guest)
         return replace(snapshot, disks=self._moved(snapshot.disks, vm), held=held)
 
     def _with_owners(self, vm: VirtualMachine) -> VirtualMachine:

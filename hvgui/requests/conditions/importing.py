@@ -99,7 +99,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "I2",
         "The node has the virtual switches",
         Handling.REFUSES,
-        "Select a network for each adapter, or another node.",
+        "Select a switch for each adapter, or another node.",
         codes=("no-switch", "missing-switch"),
         fix=_use_another_node,
         on_host="The host has the virtual switches",

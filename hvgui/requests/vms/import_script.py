@@ -26,10 +26,11 @@ from hvgui.cluster.records.vms import (
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.storage.new_files import clustered_folder, new_folder
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.windows_paths import parent_folder
-from hvgui.requests.checks.vms.import_checks import is_by_hand, why_hyper_v_cannot
+from hvgui.requests.checks.vms.import_checks import is_by_hand, needs_new_vm, why_hyper_v_cannot
 from hvgui.requests.checks.vms.incoming_vm import USUAL_DISK_FOLDER, IncomingVm
 from hvgui.requests.checks.vms.new_vm_checks import all_disks
 from hvgui.requests.core.asked_folders import with_folders_asked
@@ -58,6 +59,7 @@ from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.fault_domains import SetPreferredSite
 from hvgui.requests.failover.resiliency import SetVmResiliency
+from hvgui.requests.vms.create_and_delete import has_generation_2
 from hvgui.requests.vms.export_copies import copy_disks, discard_copies
 from hvgui.requests.vms.settings import START_IN_POWERSHELL
 
@@ -95,16 +97,7 @@ def import_script(cluster: Cluster, incoming: IncomingVm) -> str:
 
 def _instructions(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
     vm = incoming.vm
-    node = node_name(cluster, vm.owner)
-    exported = incoming.export.name or vm.name
-    if incoming.original is not None:
-        yield f"In Hyper-V Manager on {node_name(cluster, incoming.original.owner)}, export {exported}."
-    if obstacle := why_hyper_v_cannot(incoming):
-        yield f"{obstacle} Use {node}."
-    elif incoming.is_copy:
-        yield f"In Hyper-V Manager on {node}, import the folder of {exported} and select 'Copy the virtual machine'."
-    else:
-        yield f"In Hyper-V Manager on {node}, import the folder of {exported} with its own ID."
+    yield from _instructions_for_arrival(cluster, incoming)
     yield from _instructions_for_files(cluster, incoming)
     yield f"Name it {vm.name}."
     if vm.state is VmState.OFF:
@@ -124,6 +117,33 @@ def _instructions(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
         yield f"Connect its network adapter {number + 1} to {switch}."
     if incoming.then_start:
         yield "Start it."
+
+
+def _instructions_for_arrival(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    vm = incoming.vm
+    node = node_name(cluster, vm.owner)
+    exported = incoming.export.name or vm.name
+    if incoming.original is not None:
+        yield f"In Hyper-V Manager on {node_name(cluster, incoming.original.owner)}, export {exported}."
+    if obstacle := why_hyper_v_cannot(incoming):
+        yield f"{obstacle} Use {node}."
+    elif incoming.is_copy:
+        yield f"In Hyper-V Manager on {node}, import the folder of {exported} and select 'Copy the virtual machine'."
+    else:
+        yield f"In Hyper-V Manager on {node}, import the folder of {exported} with its own ID."
+    if needs_new_vm(incoming) and has_generation_2(cluster.profile):
+        yield _instruction_for_firmware(cluster, vm)
+
+
+def _instruction_for_firmware(cluster: Cluster, vm: VirtualMachine) -> str:
+    """The generation can't be changed later, and the guest doesn't boot with the wrong one."""
+    if vm.generation == 1:
+        return "Choose generation 1, which has no Secure Boot."
+    if not is_linux(vm.guest):
+        return "Choose generation 2. Its Secure Boot only starts Windows, so turn that off for another guest."
+    if is_2016(cluster):
+        return "Choose generation 2, and for Secure Boot the template Microsoft UEFI Certificate Authority."
+    return "Choose generation 2, and turn Secure Boot off, because it doesn't start Linux."
 
 
 def _instructions_for_files(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:

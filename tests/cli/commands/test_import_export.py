@@ -135,7 +135,7 @@ def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, caps
         (("one.hvlab", "--node", "HV9"), "The node 'HV9' wasn't found in this lab. Available: NODE1, NODE2"),
         (("one.hvlab", "--volume", "V9"), "The volume or LUN 'V9' wasn't found"),
         (("one.hvlab", "--network", "x"), "'x' isn't a mapping"),
-        (("one.hvlab", "--network", "x=y"), "The network 'y' wasn't found"),
+        (("one.hvlab", "--network", "x=y"), "The switch 'y' wasn't found"),
         (("one.hvlab", "--count", "0"), "Can't create 0 VMs at once"),
         (("one.hvlab", "--count", "2", "--restore"), "--restore"),
         (("one.hvlab", "--name", "VM00"), "A virtual machine named VM00 already exists"),

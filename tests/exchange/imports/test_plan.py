@@ -24,6 +24,7 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.export.configuration import decode_exported_vm
@@ -96,10 +97,10 @@ def test_adapters_are_connected_to_switches_of_the_same_name(tmp_path: Path) -> 
     target = Cluster(storage_record())
     plan = plan_import(found, COPY, target)
     assert [(one.network, one.switch, one.vlan) for one in plan.request.machine.adapters] == [
-        (CLIENTS, "", 7),
+        (None, None, 7),
         (None, None, 0),
     ]
-    assert "was connected to the virtual switch Lab, which doesn't exist in this cluster" in plan.changed[0]
+    assert "was connected to the switch Lab, which doesn't exist in this cluster" in plan.changed[1]
     for switch in (lab, VirtualSwitch("VMs", network=CLIENTS), VirtualSwitch("Clients", network=CLIENTS, nodes=())):
         target.put(switch)
     there = valid_plan(found, COPY, target)
@@ -157,20 +158,57 @@ def test_name_conflicts_and_chosen_locations(tmp_path: Path) -> None:
     assert own.path.startswith("D:\\Hyper-V\\VM00-2\\")
 
 
-def test_networks_are_mapped_by_choice_or_by_name(tmp_path: Path) -> None:
-    cluster = Cluster(storage_record())
-    found = found_in(hyper_v_export(tmp_path / "SQL01"))
-    for networks, expected in (({}, CLIENTS), ({"Clients": MIGRATION}, MIGRATION), ({"Clients": None}, None)):
-        plan = valid_plan(found, replace(COPY, networks=networks), cluster)
-        assert [adapter.network for adapter in plan.request.machine.adapters] == [expected]
-        assert not plan.changed
-    unknown = replace(found, networks=("Backup",))
-    plan = valid_plan(unknown, COPY, cluster)
-    assert plan.request.machine.adapters[0].network is None
-    assert plan.changed == (
-        "Network Adapter was connected to Backup, which doesn't exist in this cluster. It is imported without a "
-        "network.",
+def _with_switches() -> Cluster:
+    """LAN and DMZ are two external switches on the same network, and the network's own switch doesn't exist."""
+    switches = (
+        VirtualSwitch("LAN", network=CLIENTS),
+        VirtualSwitch("DMZ", network=CLIENTS),
+        VirtualSwitch("Lab", SwitchKind.PRIVATE),
+        VirtualSwitch("Clients", network=CLIENTS, nodes=()),
     )
+    return Cluster(replace(storage_record(), switches=switches))
+
+
+@pytest.mark.parametrize(
+    ("exported", "chosen", "switch", "network"),
+    [
+        ("DMZ", {}, "DMZ", CLIENTS),
+        ("dmz", {}, "DMZ", CLIENTS),
+        ("Lab", {}, "Lab", None),
+        ("Migration", {}, "Migration", MIGRATION),
+        ("DMZ", {"DMZ": "LAN"}, "LAN", CLIENTS),
+        ("Backup", {"Backup": "Lab"}, "Lab", None),
+        ("DMZ", {"DMZ": ""}, "", None),
+        ("", {}, "", None),
+    ],
+)
+def test_adapter_keeps_its_switch_unless_another_is_chosen(
+    tmp_path: Path, exported: str, chosen: dict[str, str], switch: str, network: NetworkId | None
+) -> None:
+    cluster = _with_switches()
+    found = replace(found_in(hyper_v_export(tmp_path / "SQL01")), networks=(exported,))
+    plan = valid_plan(found, replace(COPY, switches=chosen), cluster)
+    (adapter,) = plan.request.machine.adapters
+    assert (switch_name(cluster, adapter), adapter.network) == (switch, network)
+    assert not plan.changed
+
+
+@pytest.mark.parametrize(("own_switch", "network"), [("", "Backup"), ("", "Clients"), ("Backup", "LAN")])
+def test_adapter_without_its_switch_stays_disconnected_with_a_warning(
+    tmp_path: Path, own_switch: str, network: str
+) -> None:
+    """An export of hvgui names the adapter's network too, which doesn't stand in for its switch."""
+    cluster = _with_switches()
+    found = found_in(hyper_v_export(tmp_path / "SQL01"))
+    adapters = tuple(replace(adapter, switch=own_switch) for adapter in found.machine.adapters)
+    found = replace(found, machine=replace(found.machine, adapters=adapters), networks=(network,))
+    plan = valid_plan(found, replace(COPY, generalised=True), cluster)
+    assert switch_name(cluster, plan.request.machine.adapters[0]) == ""
+    assert "missing-switch" in {problem.code for problem in plan.request.check(cluster)}
+    missing = (
+        f"Network Adapter was connected to the switch {own_switch or network}, which doesn't exist in this cluster."
+    )
+    assert f"{missing} It is imported disconnected." in plan.changed
 
 
 def test_third_party_vm_and_ovf_can_be_imported(tmp_path: Path) -> None:
@@ -216,8 +254,8 @@ def test_invalid_imports_cannot_be_planned(tmp_path: Path) -> None:
         (replace(COPY, volume=VolumeId(9)), "Volume number 9 wasn't found in this cluster. Select another volume."),
         (replace(COPY, lun=LunId(9)), "LUN number 9 wasn't found in this cluster. Select another LUN."),
         (
-            replace(COPY, networks={"Clients": NetworkId(9)}),
-            "Network number 9 wasn't found in this cluster. Select another network.",
+            replace(COPY, switches={"Clients": "Gone"}),
+            "The switch Gone wasn't found in this cluster. Select another switch.",
         ),
     ):
         with pytest.raises(ImportRefusedError, match=sentence):

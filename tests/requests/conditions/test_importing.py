@@ -40,6 +40,14 @@ def export_with(**values: Any) -> Change:
     return lambda export: replace(export, **values)
 
 
+def on_switch(name: str) -> Change:
+    def change(export: FoundVm) -> FoundVm:
+        adapters = tuple(replace(adapter, switch=name) for adapter in export.machine.adapters)
+        return replace(export, machine=replace(export.machine, adapters=adapters))
+
+    return change
+
+
 def with_disk_of(size_bytes: float) -> Change:
     def change(export: FoundVm) -> FoundVm:
         disk = replace(export.machine.disks[0], size_bytes=int(size_bytes), file_bytes=int(size_bytes))
@@ -74,7 +82,7 @@ FOREIGN_TPM = vm_with(tpm_guardians=(TpmGuardian("AA", "BB"),))
 CASES = (
     Case("I1", REFUSED, "configuration version 12.0", vm_with(version=12.0)),
     Case("I1", WARNED, "5.0, is too old", vm_with(version=5.0)),
-    Case("I2", WARNED, "no switch named Elsewhere", export_with(networks=("Elsewhere",))),
+    Case("I2", WARNED, "no switch named Elsewhere", on_switch("Elsewhere")),
     Case(
         "I3",
         WARNED,

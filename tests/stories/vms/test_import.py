@@ -14,6 +14,7 @@ from pytestqt.qtbot import QtBot
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
 from hvgui.cluster.results.rating import NEUTRAL, Rating
@@ -339,11 +340,44 @@ def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnish
     _says(qtbot, dialog, "2 virtual machines will run on NODE2")
     assert dialog.graphs.rows.table.isVisible()
     assert_in_view(qtbot, dialog, dialog.graphs.graph.chart, _PAIRED_PLOT_HEIGHT)
-    dialog.form.switch.value = None
+    dialog.form.switch.value = ""
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
     made = [_named(app, name) for name in ("VM00", "VM01")]
     assert {(vm.owner, vm.adapters[0].network, vm.state) for vm in made} == {(NodeId(1), None, VmState.RUNNING)}
+
+
+@pytest.mark.thorough
+def test_import_asks_for_a_switch_that_no_node_has(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
+    switches = (
+        VirtualSwitch("Clients", network=CLIENTS, nodes=()),
+        VirtualSwitch("LAN", network=CLIENTS),
+        VirtualSwitch("DMZ", network=CLIENTS),
+    )
+    app = furnished(replace(storage_record(_off(2)), switches=switches))
+    dialog = _open(qtbot, app, exports / "VM00")
+    _says(qtbot, dialog, "Which switch takes the place of Clients?")
+    box = dialog.form.switch.control
+    assert (box.currentText(), box.itemText(box.count() - 1)) == ("Select a switch", "Not connected")
+    assert not dialog.buttons.main.isEnabled()
+    dialog.form.switch.value = "DMZ"
+    _says(qtbot, dialog, "VM00 will run")
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    assert _named(app, "VM00").adapters[0].switch == "DMZ"
+
+
+@pytest.mark.thorough
+def test_card_and_slider_give_the_same_time(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(_off(0, 8 * 2**30), busy_guest(1, iops=50.0)))
+    right_click(qtbot, app, vm_ref(VmId(0)), IMPORT)
+    dialog = visible_widget(app, ImportDialog)
+    _says(qtbot, dialog, "copy time")
+    on_card = dialog.answer.brief.figures[0]
+    qtbot.waitUntil(dialog.experiment.try_button.isEnabled)
+    dialog.experiment.try_button.click()
+    qtbot.waitUntil(lambda: dialog.experiment.view is not None and bool(dialog.experiment.view.answer.brief.figures))
+    assert dialog.experiment.view.answer.brief.figures[0] == on_card
 
 
 @pytest.mark.thorough
@@ -356,7 +390,7 @@ def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tm
     dialog = _open(qtbot, app, folder)
     _says(qtbot, dialog, "VM01 will")
     assert dialog.form.by_switch[other.name].isVisible()
-    dialog.form.by_switch[other.name].value = CLIENTS
+    dialog.form.by_switch[other.name].value = record.networks[CLIENTS].name
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
     assert [one.network for one in _named(app, "VM01").adapters] == [CLIENTS, CLIENTS]

@@ -18,6 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.connectivity import can_communicate
 from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.rules.versions import protects_networks
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 
 _SENDING_STATES = (VmState.RUNNING, VmState.STOPPING)
@@ -73,22 +74,23 @@ def switch_kind_on(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> Swi
     return switch.kind
 
 
-def joined_to_switch(
-    cluster: Cluster, adapter: NetworkAdapter, network: NetworkId | None, node: NodeId
-) -> NetworkAdapter:
-    """Return an adapter of an incoming VM, connected to a network.
+def joined_to_network(cluster: Cluster, adapter: NetworkAdapter, network: Network, node: NodeId) -> NetworkAdapter:
+    """Return a new adapter on the first switch that a node has for a network."""
+    on_network = (switch for switch in possible_switches(cluster) if switch.network == network.id)
+    name = next((switch.name for switch in on_network if switch.is_on(node)), network.name)
+    return replace(adapter, network=network.id, switch="" if name == network.name else name)
 
-    It uses the switch that it names if that exists, or else the node's switch for the network.
+
+def switch_for_import(cluster: Cluster, name: str) -> VirtualSwitch | None:
+    """Return the switch that an incoming adapter finds by its name, in any case. None: no node has one.
+
+    A lab gives each network a switch of its name. A real cluster has none for a network such as that of its storage.
     """
-    named = switch_named(cluster, adapter.switch) if adapter.switch else None
-    if named is not None and named.network == network:
-        return replace(adapter, network=network)
-    if network is None:
-        return replace(adapter, network=None, switch=None if adapter.switch else adapter.switch)
-    for_network = (switch for switch in possible_switches(cluster) if switch.network == network and switch.is_on(node))
-    first = next(for_network, None)
-    is_own = first is None or first.name == cluster.networks[network].name
-    return replace(adapter, network=network, switch="" if first is None or is_own else first.name)
+    matches = [switch for switch in possible_switches(cluster) if switch.name.casefold() == name.casefold()]
+    if is_imported(cluster) and any(switch.name not in cluster.switches for switch in matches):
+        real_switches = every_switch(cluster)
+        matches = [switch for switch in matches if switch in real_switches]
+    return min(matches, key=lambda switch: switch.name != name, default=None)
 
 
 def switch_name(cluster: Cluster, adapter: NetworkAdapter) -> str:

@@ -146,7 +146,8 @@ def why_hyper_v_cannot(incoming: IncomingVm) -> Problem | None:
     name = incoming.planned.name
     if export.is_foreign:
         text = f"A real cluster can't import {name}, because its files aren't an export of Hyper-V."
-        return warning("foreign-format", text, "Convert its disks, and create a new VM with them there.", subject=name)
+        remedy = f"Convert its disks, and create a new VM of generation {incoming.planned.generation} with them there."
+        return warning("foreign-format", text, remedy, subject=name)
     if export.unsupported_version:
         text = f"A real cluster can't import {name}, because its version, {export.unsupported_version:.1f}, is too old."
         return warning("old-vm-version", text, _NEW_VM_INSTEAD, subject=name)
@@ -154,6 +155,12 @@ def why_hyper_v_cannot(incoming: IncomingVm) -> Problem | None:
         text = f"A real cluster can't import {name}, because two of its files have the same name."
         return warning("same-file-name", text, _NEW_VM_INSTEAD, subject=name)
     return _why_not_with_its_files(incoming)
+
+
+def needs_new_vm(incoming: IncomingVm) -> bool:
+    """Return whether a person has to create a VM around the disks, because Hyper-V can't take its configuration."""
+    export = incoming.export
+    return export.is_foreign or bool(export.unsupported_version) or export.has_equal_file_names
 
 
 def _why_not_with_its_files(incoming: IncomingVm) -> Problem | None:
@@ -401,9 +408,9 @@ def _left_out_problems(incoming: IncomingVm) -> Iterator[Problem]:
     for found in incoming.export.warnings:
         yield warning(found.code, found.message, found.remedy, subject=found.subject)
     if not incoming.stays_disconnected:
-        for switch in incoming.export.missing_switches:
+        for switch in dict.fromkeys(incoming.export.missing_switches):
             text = f"An adapter of {name} will be disconnected, because this cluster has no switch named {switch}."
-            yield warning("missing-switch", text, "Select a network for it.", subject=name)
+            yield warning("missing-switch", text, "Select another switch for it.", subject=name)
     if incoming.export.has_pass_through_disks:
         text = f"{name} will lack the original's pass-through disks, because an export doesn't contain them."
         yield warning("pass-through", text, "Add a LUN after the import.", subject=name)

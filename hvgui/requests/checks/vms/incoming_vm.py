@@ -49,7 +49,7 @@ class ExportFacts(msgspec.Struct, frozen=True, omit_defaults=True):
     unsupported_version: float = 0.0
     """A configuration version that is too old for the cluster. The lab gives the VM the cluster's own."""
     missing_switches: tuple[str, ...] = ()
-    """Switches that the cluster lacks, and for which no network was chosen."""
+    """Switches that the cluster lacks, and for which no other was chosen."""
     has_pass_through_disks: bool = False
     has_equal_file_names: bool = False
     """Whether two of its files would meet in one folder. The lab renames one, which Hyper-V can't."""

@@ -27,7 +27,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.imports.copy_plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.graphs import space_change
 from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownCopy
-from hvgui.gui.features.vms.import_vm.job import ImportJob, place_of
+from hvgui.gui.features.vms.import_vm.job import ImportJob, place_of, switches_to_ask_for
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
 from hvgui.gui.jobs.answers.sentences import with_explanations, without_duration
@@ -72,11 +72,24 @@ def _while_drafting(job: ImportJob) -> Brief:
         return Brief(draft.why_no_source, NEUTRAL if draft.is_reading_canceled else Rating.BAD)
     if draft.is_checking:
         return Brief(tr("Calculating the forecast..."), code=PENDING)
+    return _on_plan(job)
+
+
+def _on_plan(job: ImportJob) -> Brief:
+    draft = job.draft
     if draft.plan.blockers:
         return refusal_brief(draft.plan)
+    if switches := switches_to_ask_for(draft.plan):
+        return _ask_for_switch(job.cluster, switches[0])
     if not draft.plan.copies:
         return Brief(draft.obstacle, NEUTRAL) if draft.plan.rows else _without_source()
     return _from_forecast(job)
+
+
+def _ask_for_switch(cluster: Cluster, switch: str) -> Brief:
+    question = tr("Which switch takes the place of {switch}?", switch=switch)
+    reason = tr("This {noun} has none of that name. Select another one, or Not connected.", noun=cluster.noun)
+    return Brief(question, Rating.WARNING, outcome=reason)
 
 
 def _without_source() -> Brief:

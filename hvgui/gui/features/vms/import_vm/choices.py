@@ -1,8 +1,9 @@
 """The entries of the form's lists of nodes and of virtual switches."""
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.network.switches import possible_switches
-from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.records.network import VirtualSwitch
+from hvgui.cluster.rules.network.switches import every_switch
+from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.imports.copy_plan import CopyPlan
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
@@ -33,15 +34,9 @@ def _best_node_text(cluster: Cluster, plan: CopyPlan) -> str:
     return tr("Best node")
 
 
-def network_choices(cluster: Cluster) -> dict[NetworkId | None, str]:
-    """Return the networks that an adapter can be connected to."""
-    choices: dict[NetworkId | None, str] = {network.id: network.name for network in cluster.networks.values()}
-    choices[None] = tr("Not connected")
+def switch_choices(cluster: Cluster, match: VirtualSwitch | None) -> dict[str | None, str]:
+    """Return the nodes' switches, and "" for none. Without a `match` by name, the first entry asks, and is None."""
+    choices: dict[str | None, str] = {None: tr("Select a switch")} if match is None else {match.name: match.name}
+    choices.update((switch.name, switch.name) for switch in every_switch(cluster))
+    choices[""] = tr("Not connected")
     return choices
-
-
-def network_for_switch(cluster: Cluster, switch_name: str) -> NetworkId | None:
-    """Return the network for a switch of an export: the one with its name, or else that of the switch with its name."""
-    by_name = {switch.name.casefold(): switch.network for switch in possible_switches(cluster)}
-    by_name |= {network.name.casefold(): network.id for network in cluster.networks.values()}
-    return by_name.get(switch_name.casefold())

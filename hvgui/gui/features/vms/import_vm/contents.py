@@ -154,7 +154,7 @@ def _add_vm(tree: QTreeWidget, export: FoundVm) -> QTreeWidgetItem:
         _add_row(row, Kind.DISK.icon, disk.name, *columns)
     for snapshot in shown(vm.snapshots):
         _add_row(row, "history", snapshot.name, tr("snapshot"), format_bytes(snapshot.memory_bytes))
-    for network in dict.fromkeys(export.networks):
+    for network in dict.fromkeys(export.switches):
         _add_row(row, Kind.NETWORK.icon, network or tr("none"), tr("network"))
     for sentence in export.assumed:
         _add_sentence(row, icon("info-circle", Ink.MUTED), tr("Assumed – {sentence}", sentence=sentence))

@@ -1,13 +1,13 @@
 """The steps of an import that was sent. They take the place of the form."""
 
-from collections.abc import Iterable
 from dataclasses import replace
 
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.exchange.recording.live_readings import FileWork
 from hvgui.gui.features.vms.import_vm.job import ImportJob
+from hvgui.gui.jobs.answers.copy_time import seconds_of
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.real_writing.written import WrittenSoFar
 from hvgui.gui.jobs.request_job import step_state_of
@@ -28,17 +28,6 @@ def steps_of(job: ImportJob) -> tuple[ListedStep, ...]:
         start = _starting(job)
         steps.append(replace(start, range_text=marked(start.duration)))
     return tuple(steps)
-
-
-def seconds_of(tasks: Iterable[Task | None]) -> float | None:
-    """Return the time from the first request to the last end, among the tasks that have ended."""
-    times_ns: list[int] = []
-    for task in tasks:
-        if task is not None and task.ended_ns is not None:
-            times_ns += (task.asked_ns, task.ended_ns)
-    if not times_ns:
-        return None
-    return in_seconds(max(times_ns) - min(times_ns))
 
 
 def _list_real_steps(job: ImportJob, written: WrittenSoFar) -> tuple[ListedStep, ...]:

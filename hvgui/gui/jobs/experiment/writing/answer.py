@@ -11,8 +11,8 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.slow_disks import SLOW_DISKS, DiskEffect, format_wait
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.assumed_marker import marked
+from hvgui.gui.jobs.answers.copy_time import foreseen_copy_time
 from hvgui.gui.jobs.answers.draft_answer import with_caveats_of_form
-from hvgui.gui.jobs.answers.figures import whole_time
 from hvgui.gui.jobs.answers.sentences import with_wait_in_quiet_line
 from hvgui.gui.jobs.experiment.writing.graphs import peak_latency_seconds, worst_load_of
 from hvgui.gui.jobs.graphs.route import name_device
@@ -51,15 +51,16 @@ def answer_at_speed(job: Job[Any], route: WritingRoute, tried: Preview, real: Pr
 def _describe_time(tried: Preview) -> str:
     if tried.duration_seconds is None:
         return tr("It would take longer than {time}", time=format_time_left(float(tried.seconds[-1])))
-    return tr("It would take {time}", time=_time_at_speed(tried.duration_seconds, tried.time_range).value)
+    return tr("It would take {time}", time=_time_at_speed(tried, tried.duration_seconds).value)
 
 
-def _time_at_speed(seconds: float, time_range: TimeRange | None) -> Figure:
+def _time_at_speed(preview: Preview, duration_seconds: float) -> Figure:
     """The slider gives the speed, so the time of the graph takes the place of a range about it."""
+    time_range = preview.time_range
     if time_range is None or not _gives_way(time_range):
-        return whole_time(seconds, time_range)
-    time = format_time_left(seconds)
-    return Figure(f"≥ {time}" if time_range.unread_bytes else time, marked(tr("in all")))
+        return foreseen_copy_time(preview, duration_seconds)
+    time = foreseen_copy_time(replace(preview, time_range=None), duration_seconds)
+    return Figure(f"≥ {time.value}" if time_range.unread_bytes else time.value, marked(time.label))
 
 
 def _gives_way(time_range: TimeRange | None) -> bool:
@@ -82,9 +83,9 @@ def _compare_times(tried: Preview, real: Preview) -> Iterator[Figure]:
     if tried.duration_seconds is None:
         yield Figure(f"> {format_time_left(float(tried.seconds[-1]))}", tr("in all"))
         return
-    time = _time_at_speed(tried.duration_seconds, tried.time_range)
+    time = _time_at_speed(tried, tried.duration_seconds)
     if real.duration_seconds is not None and not _gives_way(real.time_range):
-        real_time = whole_time(real.duration_seconds, real.time_range)
+        real_time = foreseen_copy_time(real, real.duration_seconds)
         if real_time.value != time.value:
             time = replace(time, label=tr("instead of {real}", real=real_time.value))
     yield time
