@@ -51,6 +51,8 @@ class Suggestion(NamedTuple):
     short_title: str = ""
     """Takes the place of the title in a narrow window."""
     is_offered: Callable[[Cluster], bool] = lambda _cluster: True
+    opens_menu: bool = False
+    """If so, the command is only selected in the menu of its object, so that the user learns where it is."""
 
 
 def _running_vm(cluster: Cluster, is_preferred: Callable[[VirtualMachine], bool]) -> Ref | None:
@@ -109,11 +111,12 @@ _STEPS = (
     Suggestion(
         "migrate",
         "Migrate a VM",
-        "Moves a running VM to another node. You can also drag its tile.",
+        "Opens a VM's menu, as a right click on its tile does. Live migrate moves it to another node.",
         "vm.live-migrate-ask",
         _streaming_vm,
         (LiveMigrate,),
         short_title="Migrate",
+        opens_menu=True,
     ),
     _OTHER_CONDITIONS,
     Suggestion(
@@ -179,6 +182,8 @@ class SuggestionBar(QFrame):
 
     command_wanted = Signal(str, object)
     """Emitted with the ID of a command and the objects to run it on."""
+    menu_wanted = Signal(str, object)
+    """Emitted with the ID of a command, and the VM in whose menu it's to be selected."""
 
     def __init__(self, context: CommandContext, parent: QWidget) -> None:
         super().__init__(parent)
@@ -262,7 +267,10 @@ class SuggestionBar(QFrame):
         if suggestion.is_done_by_opening:
             self._mark_as_tried(suggestion)
         self.refresh()
-        self.command_wanted.emit(suggestion.command, (subject,))
+        if suggestion.opens_menu:
+            self.menu_wanted.emit(suggestion.command, subject)
+        else:
+            self.command_wanted.emit(suggestion.command, (subject,))
 
     def _dismiss(self) -> None:
         remember(SHOWN_IN_SAMPLES, False)

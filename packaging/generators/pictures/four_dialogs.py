@@ -4,13 +4,13 @@ from typing import Any
 
 from PySide6.QtCore import QPoint, QRect, QSize, Qt
 from PySide6.QtGui import QColor, QImage, QPainter
-from PySide6.QtWidgets import QDialog
+from PySide6.QtWidgets import QAbstractButton, QDialog
 
-from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.values.units import GIB, in_seconds, nanoseconds
+from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from pictures.png import write_png
 from pictures.scene import Scene
@@ -45,9 +45,7 @@ class FourDialogsScene(Scene):
 
         add_disk = self._right_click("APP02", "vm.add-disk")
         assert isinstance(add_disk, AddDiskDialog)  # noqa: S101  the command's dialog
-        add_disk.form["disk kind"].value = DiskKind.FIXED
-        add_disk.form["disk size"].value = 200 * GIB
-        self._record_job(add_disk, forecast_picture="add-disk")
+        self._record_new_drive(add_disk)
         # The next graph is to show only its own job.
         self._skip_to(in_seconds(self._bridge.time_ns - self._opened_ns) + 60)
 
@@ -83,24 +81,43 @@ class FourDialogsScene(Scene):
         self._give_usual_size(dialog, _DIALOG_WIDTH)
         return dialog
 
-    def _record_job(self, dialog: JobDialog[Any], *, forecast_picture: str = "", work_picture: str = "") -> None:
-        """Show the forecast, the work and its result. The first two are also saved if they have a name."""
-        job = dialog.job
+    def _record_job(self, dialog: JobDialog[Any], *, work_picture: str = "") -> None:
+        """Show the forecast, the work and its result."""
         self._record_forecast(dialog)
-        self._wait(lambda: job.forecast.is_current and dialog.buttons.main.isEnabled())
-        if forecast_picture:
-            self._take(forecast_picture, dialog)
-        dialog.buttons.main.click()
+        self._record_work(dialog, dialog.job, dialog.buttons.main, work_picture=work_picture)
+        self._record_result(dialog)
+
+    def _record_new_drive(self, dialog: AddDiskDialog) -> None:
+        """Add the default disk, and let the guest write to it."""
+        self._record_forecast(dialog)
+        self._record_work(dialog, dialog.job, dialog.buttons.main, frame_count=_FRAMES_PER_JOB // 3)
+        panel = dialog.form.try_drive
+        self._wait(lambda: panel.job is not None)
+        assert panel.job is not None  # noqa: S101  just waited for
+        self._record_work(dialog, panel.job, panel.button, work_picture="add-disk", picture_share=2 / 3)
+        self._record_result(dialog)
+
+    def _record_work(
+        self,
+        dialog: JobDialog[Any],
+        job: Job[Any],
+        button: QAbstractButton,
+        *,
+        frame_count: int = _FRAMES_PER_JOB,
+        work_picture: str = "",
+        picture_share: float = 1 / 3,
+    ) -> None:
+        """Start a job and show it to its end. A picture with a name is saved after a share of its time."""
+        self._wait(lambda: job.forecast.is_current and not job.forecast.is_coming and button.isEnabled())
+        button.click()
         self._wait(lambda: job.times.began_ns is not None and job.expected_end_ns() is not None)
-        step_seconds = in_seconds(job.expected_end_ns() - job.times.began_ns) / _FRAMES_PER_JOB
+        seconds = in_seconds((job.expected_end_ns() or 0) - job.times.since_ns)
         if work_picture:
-            a_third_ns = job.times.began_ns + nanoseconds(step_seconds * _FRAMES_PER_JOB / 3)
-            while self._bridge.time_ns < a_third_ns:
-                self._record_step(dialog, step_seconds)
+            while self._bridge.time_ns < job.times.since_ns + nanoseconds(picture_share * seconds):
+                self._record_step(dialog, seconds / frame_count)
             self._take(work_picture, dialog)
         while not job.phase.is_over:
-            self._record_step(dialog, step_seconds)
-        self._record_result(dialog)
+            self._record_step(dialog, seconds / frame_count)
 
     def _record_demand(self, dialog: JobDialog[Any]) -> None:
         """Show one wave of the guest's demand. After a fall of the slider, the balloon would wait for minutes."""

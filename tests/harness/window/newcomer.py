@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QAbstractButton, QCheckBox, QLineEdit, QTreeWidget, QWidget
+from PySide6.QtWidgets import QAbstractButton, QApplication, QCheckBox, QLineEdit, QMenu, QTreeWidget, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
@@ -82,6 +82,11 @@ class Newcomer:
         # No event is handled between the last look and the click, so the button can't be disabled meanwhile.
         self.until(found)
         self.qtbot.mouseClick(found()[-1], Qt.MouseButton.LeftButton)
+
+    def takes_selected_entry(self) -> None:
+        """Wait for a menu that has an entry selected, and press Enter."""
+        self.until(lambda: isinstance(QApplication.activePopupWidget(), QMenu))
+        self.qtbot.keyClick(QApplication.activePopupWidget(), Qt.Key.Key_Return)
 
     def right_clicks(self, vm: str, entry: str) -> None:
         """Right-click a VM in the tree, and click an entry of its menu."""

@@ -37,6 +37,7 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     # 2: the first migration has nothing to warn about.
     assert "**Migrate a VM**" in page
     user.clicks("try migrate")
+    user.takes_selected_entry()
     dialog = user.sees(MigrateDialog)
     user.until(lambda: dialog.banner.property("tone") == "good")
     user.clicks("apply", dialog)

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.vms.guests import guest_disks
@@ -11,16 +12,20 @@ from hvgui.gui.features.migration.migrate.experiment.view import MigrationExperi
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.suggestion_bar import SuggestionBar
 from hvgui.gui.widgets.step_list import StepList, StepState
 from hvgui.shipped import shipped_file
 from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import select_object
 
 pytestmark = pytest.mark.thorough
 
 
 def _opens(user: Newcomer, suggestion: str) -> tuple[JobDialog, LiveChart]:
     user.clicks(f"try {suggestion}")
+    if suggestion == "migrate":
+        user.takes_selected_entry()
     dialog = user.sees(JobDialog)
     user.until(lambda: dialog.job.forecast.is_current)
     dialog.redraw()
@@ -78,6 +83,25 @@ def test_each_job_stays_in_view_and_the_migration_has_three_passes(newcomer: New
     assert len(quiet_line) <= 40, quiet_line
     strip = user.app.window.findChild(SuggestionBar)
     assert "memory" in strip.tried
+
+
+def test_first_suggestion_opens_the_menu_on_the_tile_from_any_page(newcomer: Newcomer) -> None:
+    user, window = newcomer, newcomer.app.window
+    user.opens("welcome todays-business", "Medium business")
+    select_object(user.app, vm_ref(user.vm("APP01").id))
+    user.clicks("try migrate")
+    user.until(lambda: QApplication.activePopupWidget() is not None)
+    menu = QApplication.activePopupWidget()
+    streaming = vm_ref(user.vm("FILE01").id)
+    cards = window.panes.details.overview.cards
+    assert cards.isVisible()
+    assert cards.selected == window.context.refs == (streaming,)
+    tile = cards.mapToGlobal(cards.placed.rect_of(streaming).center().toPoint())
+    rightmost = menu.screen().availableGeometry().right() + 1 - menu.width()
+    assert (menu.x(), menu.y()) == (min(tile.x(), rightmost), tile.y())
+    assert menu.activeAction() is window.registry.actions["vm.live-migrate-ask"]
+    assert not window.findChildren(JobDialog), "the user takes the last step"
+    menu.close()
 
 
 def test_other_conditions_are_a_step_whose_check_mark_is_remembered(newcomer: Newcomer) -> None:

@@ -20,6 +20,7 @@ from hvgui.gui.jobs.backends.backend import ButtonState
 from hvgui.gui.jobs.backends.speed_up import JobSpeedUp
 from hvgui.gui.jobs.dialogs.button_states import ButtonStates
 from hvgui.gui.jobs.dialogs.early_press import EarlyPress, PressedAction
+from hvgui.gui.jobs.graphs.views import job_seconds
 from hvgui.gui.jobs.listing.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
@@ -33,6 +34,8 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.storage.guest_write import WriteInGuest
 
 _ENTER_KEYS = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+_MAX_WATCHED_SECONDS = 45.0
+"""A shorter write is there to be watched, so it isn't sped up."""
 
 
 class TryDrivePanel(QWidget):
@@ -167,6 +170,8 @@ class TryDrivePanel(QWidget):
         if job.phase is JobPhase.DRAFTING and job.bridge.revision != self._checked_revision:
             self._check()
         self._early_press.follow(lambda: self.brief(job))
+        if self._speed_up is not None:
+            self._speed_up.is_allowed = job_seconds(job) > _MAX_WATCHED_SECONDS
         self.size_field.setReadOnly(job.phase.is_active)
         if job.phase.is_active:
             self.button.setText(tr(job.cancel_text))
