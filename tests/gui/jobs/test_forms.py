@@ -95,7 +95,10 @@ FORMS = {
 }
 
 NOT_IN_REQUEST = {
-    "add disk": {"disks to add": "It selects the disk that the fields show."},
+    "add disk": {
+        "disks to add": "It selects the disk that the fields show.",
+        "size to write": "It belongs to the write that follows the job.",
+    },
     "import": {"import path": "It's read on a thread: see `_choose_export`."},
     "memory": {
         **dict.fromkeys(("demand", "demand slider", "demand pattern"), "It plays a demand at once."),
@@ -117,6 +120,7 @@ TRANSLATED = {
         "copy first": "the number in the name",
         "copy count": "as many requests",
         "copy keeps places": "no place",
+        "copy switch": "the network of a switch that is named after it",
         "best for each": "a volume for each copy",
         "copy generalised": "the guest of an exported VM",
     },
@@ -393,4 +397,5 @@ def test_next_job_takes_nothing_that_the_last_one_has_used(dialog, mock_session:
 @pytest.mark.checklist
 def test_every_job_has_its_form_tried() -> None:
     missing = {kind.class_name for kind in JOB_KINDS.entries} - {form.job for form in FORMS.values()}
+    missing.remove("GuestWriteJob")  # No command opens it. `test_try_the_drive.py` tries its one field.
     assert not missing, f"Add {missing} to FORMS in {HERE}, with the command that opens its form."

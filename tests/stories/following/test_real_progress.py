@@ -65,6 +65,8 @@ def test_new_disk_has_a_percentage_until_another_one_begins_on_its_node(admin):
     assert (graph.chart.isHidden(), [row.name for row in graph.rows.rows]) == (True, ["Write"])
     admin.settle()
     assert dialog.job.phase is JobPhase.DONE
+    dialog.redraw()
+    assert not dialog.form.try_drive.isVisible(), "a real guest isn't made to write"
 
 
 def test_copy_offers_what_can_be_sent_and_only_its_export_has_a_percentage(admin):

@@ -90,7 +90,7 @@ def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnishe
 
     send(qtbot, dialog)
     skip_to(qtbot, app, 25)
-    assert seen_by_guest(dialog) == ["C: 60 GB", "E: 100 GB", "F: appears here"]
+    assert seen_by_guest(dialog) == ["C: 24 of 60 GB", "E: 60 of 100 GB", "F: appears here"]
     assert 0.2 < dialog.graphs.slots.cards[-1].done_share < 0.8
     count = len(slowed_vms(app, before) - {dialog.job.vm.id})
     assert count > len(dialog.job.place.vms_in(cluster_of(app)))
@@ -111,7 +111,7 @@ def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnishe
     assert seen_by_guest(dialog)[-1] == "Formatting 100 GB"
     assert "wait" not in dialog.answer.brief.outcome
     skip_to(qtbot, app, end_seconds + 5)
-    assert seen_by_guest(dialog)[-1] == "F: 100 GB"
+    assert seen_by_guest(dialog)[-1] == "F: 64 MB of 100 GB"
     assert dialog.form.guest.state.text().endswith("No restart.")
 
 

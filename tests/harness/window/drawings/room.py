@@ -95,7 +95,13 @@ def _of_space_for_disks(dialog: JobDialog) -> Iterator[Pair]:
                 new_bytes = sum(disk.file_bytes for disk in disks if disk.volume == volume.id)
                 with_job, without_job = (points[0][1] for _, points in chart._curves[1:3])
                 yield Pair("the space without the job", without_job, volume.used_bytes, _GROWTH_SHARE)
-                yield Pair("the space with the job", with_job, volume.used_bytes + new_bytes, _GROWTH_SHARE)
+                if not chart.fully_grown:
+                    yield Pair("the space with the job", with_job, volume.used_bytes + new_bytes, _GROWTH_SHARE)
+                    continue
+                # A small new file is lost in what the guests write meanwhile, but its band isn't.
+                whole_bytes = sum(disk.size_bytes for disk in disks if disk.volume == volume.id)
+                expected_bytes = max(with_job, min(volume.used_bytes + whole_bytes, chart.limit))
+                yield Pair("the space with full files", chart.fully_grown[0][1], expected_bytes, _GROWTH_SHARE)
 
 
 def _of_guest_and_node(dialog: JobDialog) -> Iterator[Pair]:
