@@ -9,6 +9,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, configuring
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.checks.vms.partner_checks import last_partner_warnings
+from hvgui.requests.checks.vms.role_checks import stopped_role_refusal
 from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.powershell import on_node
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
@@ -22,22 +23,31 @@ class JoinedRequest(Request, frozen=True):
 
     @final
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        problems = self.lack_of_cluster(cluster) or with_findings(self, cluster, self.own_problems(cluster))
+        lack = self.lack_of_cluster(cluster) or self._lack_of_vm(cluster)
+        problems = lack or with_findings(self, cluster, self.own_problems(cluster))
         if blockers(problems):
             return problems
         return (*last_partner_warnings(cluster, (self,)), *problems)
 
     def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if lack := self._lack_of_vm(cluster):
+            return lack
         # Findings only warn, and one can take a look at all VMs of a volume.
         problems = self.own_problems(cluster)
         return blockers(with_findings(self, cluster, problems)) if blockers(problems) else ()
 
     def obstacles(self, cluster: Cluster) -> tuple[Problem, ...]:
         # What `check` adds to a request that isn't refused only warns, and nobody reads that here.
-        if lack := self.lack_of_cluster(cluster):
+        if lack := self.lack_of_cluster(cluster) or self._lack_of_vm(cluster):
             return lack
         problems = self.own_problems(cluster)
         return obstacles(with_findings(self, cluster, problems) if blockers(problems) else problems)
+
+    def _lack_of_vm(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = self.vm_in(cluster)
+        if vm is None or not vm.is_unlisted or self.needs_only_role or not self.purpose.is_step:
+            return ()
+        return (stopped_role_refusal(vm),)
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return the blockers and warnings that follow from the lab's values, whether or not those were read."""

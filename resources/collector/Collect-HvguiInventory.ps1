@@ -2811,6 +2811,10 @@ function Get-ResourceTables {
         $role = Get-NameOf $resource.OwnerGroup
         $configurationOwners[$role] = Get-FirstOf (Invoke-Question ('configuration owners of ' + $role) { $resource | FailoverClusters\Get-ClusterOwnerNode })
     }
+    $otherResources = @{}
+    foreach ($resource in @($Resources | Where-Object { 'Virtual Machine', 'Virtual Machine Configuration' -notcontains (Get-NameOf $_.ResourceType) })) {
+        $otherResources[[string] (Get-NameOf $resource.OwnerGroup)] += 1
+    }
     $owners = Get-ByObject 'possible owners' $VmResources { $input | FailoverClusters\Get-ClusterOwnerNode }
     foreach ($resource in $VmResources) {
         $table = Get-Fields $resource @('Name', 'State')
@@ -2826,6 +2830,7 @@ function Get-ResourceTables {
         $table['OwnerGroup'] = Get-NameOf $resource.OwnerGroup
         $table['OwnerNode'] = Get-NameOf $resource.OwnerNode
         $table['VmId'] = [string] $parameters['VmId']
+        $table['OtherResources'] = [int] $otherResources[[string] $table['OwnerGroup']]
         $table['PossibleOwners'] = Get-NamesOf $owners[$resource.Name].OwnerNodes
         if ($null -ne $configurationOwners[$table['OwnerGroup']]) {
             $table['ConfigurationOwners'] = Get-NamesOf $configurationOwners[$table['OwnerGroup']].OwnerNodes

@@ -34,9 +34,9 @@ function Assert-Unused([string[]] $Path, [string[]] $On, $Except, [string] $Verb
     $keepsData = 'move', 'change' -contains $Verb
     $written = @(if ($keepsData -and -not $AsIfOff -and "$($Except.State)" -eq 'Running') { $Except | Get-VMHardDiskDrive | ForEach-Object { $_.Path } })
     $mayBeParent = [bool] @($Path | Where-Object { $written -notcontains $_ })
-    # After a move, a child can be connected to its parent again.
+    # After a move, a child can be connected to its parent again. But nobody knows which ones a silent node has.
     $canLose = $mayBeParent -and $Verb -ne 'move'
-    $uses = @(Get-AllDiskUses $On "$($Path[0]), which this step would $Verb" $canLose | Where-Object { $_.VM.Id -ne "$($Except.Id)" })
+    $uses = @(Get-AllDiskUses $On "$($Path[0]), which this step would $Verb" $canLose -NeedsEveryNode:$mayBeParent | Where-Object { $_.VM.Id -ne "$($Except.Id)" })
     Find-FileUser $uses $Path { $mayBeParent } $canLose |
         ForEach-Object { throw "$($_.VM.Name) uses $($_.Path), which this step would $Verb." }
 }
@@ -53,20 +53,30 @@ function Assert-UsableFile($VM, [string] $Path, [string] $As, [string[]] $On) {
         ForEach-Object { throw "$($_.VM.Name) uses $Path as a $($_.As). Use a copy of it." }
 }
 
-function Assert-NoChildDisk([scriptblock] $Lookup) {
+function Assert-NoChildDisk([scriptblock] $Lookup, [string[]] $LastKnown, [string[]] $KnownChildren) {
     # The first write of a VM ruins the disks that build on its own. What can't be read never keeps it from starting.
+    # While a role is stopped, what was read earlier counts: the VM's $LastKnown disks, and the IDs of its $KnownChildren.
     if ($isSearchDone) { return }
     try {
         $starting = & $Lookup
-        $written = @($starting | Get-VMHardDiskDrive | Where-Object { $_.Path -and (Test-CanHaveParent $_) } | ForEach-Object { $_.Path })
+        $written = $LastKnown
+        if (-not $PSBoundParameters.ContainsKey('LastKnown')) {
+            $written = @($starting | Get-VMHardDiskDrive | Where-Object { $_.Path -and (Test-CanHaveParent $_) } | ForEach-Object { $_.Path })
+        }
         $nodes = @(Get-RunningNodes)
     }
     catch { return Write-Entry "Warning: can't look for disks that build on those of the VM: $($_.Exception.Message)" }
-    $uses = @(foreach ($node in $nodes) {
-        # On another node, a local path means another file.
-        $volumes = @($written | Where-Object { $node -eq $starting.ComputerName -or (Test-SharedPath $_) } | ForEach-Object { Get-VolumeOf $_ })
-        if ($volumes) { Get-AllDiskUses $node "a disk of $($starting.Name)" $false | Where-Object { $volumes -contains (Get-VolumeOf $_.Path) } }
-    })
+    if (-not $written) { return }
+    # On another node, a local path means another file.
+    if (-not ($written | Where-Object { Test-SharedPath $_ })) { $nodes = @($starting.ComputerName) }
+    $volumes = @($written | ForEach-Object { Get-VolumeOf $_ })
+    $all = @(Get-AllDiskUses $nodes "a disk of $($starting.Name)" $false -WithUnlisted)
+    foreach ($child in @($all | Where-Object { $_.IsUnlisted -and $KnownChildren -contains $_.VM.Id } | ForEach-Object { $_.VM })) {
+        if (Test-Accepted "ruined-vm|$($child.Id)" $child.Name) { continue }
+        throw "Starting $($starting.Name) would ruin $($child.Name), whose role is stopped. Start a copy$(Get-OrIgnore $child.Name)."
+    }
+    $uses = @($all | Where-Object { $_.Path -and $volumes -contains (Get-VolumeOf $_.Path) } |
+        Where-Object { $_.VM.ComputerName -eq $starting.ComputerName -or (Test-SharedPath $_.Path) })
     $others = @($uses | Where-Object { $_.VM.Id -ne "$($starting.Id)" -and -not (Test-Accepted "ruined-vm|$($_.VM.Id)" $_.VM.Name) })
     foreach ($child in @(Find-FileUser $others $written { $true } $false | Where-Object { $_.IsParent })) {
         throw "Starting $($starting.Name) would ruin $($child.VM.Name), whose disk builds on $($child.Path). Start a copy$(Get-OrIgnore $child.VM.Name)."
@@ -90,21 +100,42 @@ function Assert-HarmlessVM($VM, [string] $Why, [bool] $CanLose) {
     Assert-Harmless "Can't determine the files of $($VM.Name): $Why" $CanLose "unreadable-vm|$($VM.Id)" $VM.Name 'Repair that'
 }
 
-function Get-AllDiskUses([string[]] $On, [string] $Needed, [bool] $CanLose, [switch] $WithFolders) {
+function Get-AllDiskUses([string[]] $On, [string] $Needed, [bool] $CanLose, [switch] $WithFolders, [switch] $NeedsEveryNode, [switch] $WithUnlisted) {
     # A VM that isn't clustered stays on a node that is down, and may need any file on shared storage.
-    $running = @(Get-RunningNodes)
+    $running, $answering, $listed = @(Get-RunningNodes), @(), @{}
     foreach ($name in @(if ($On) { $On } else { Get-AllNodes })) {
         $uses, $why = @(), "It isn't running."
         if ($running -contains $name) {
             try { $uses, $why = @(Get-DiskUse $name), '' } catch { $why = $_.Exception.Message }
         }
         Confirm-Progress
-        if ($why) { Assert-Harmless "Can't ask $name whether one of its VMs needs $Needed. $why" $CanLose "silent-node|$name" $name 'Bring the node back' }
+        if ($why) { Assert-Harmless "Can't ask $name whether one of its VMs needs $Needed. $why" ($CanLose -or $NeedsEveryNode) "silent-node|$name" $name 'Bring the node back' }
+        else { $answering += $name }
         foreach ($use in $uses) {
+            $listed[$use.VM.Id] = $true
             if ($use.Failure) { Assert-HarmlessVM $use.VM $use.Failure $CanLose }
             elseif ($WithFolders -or $use.As -ne 'folder') { $use }
         }
     }
+    foreach ($stopped in @(Get-UnlistedVM $answering $listed)) {
+        Assert-HarmlessRole $stopped $CanLose
+        if ($WithUnlisted) { @{ VM = $stopped; IsUnlisted = $true } }
+    }
+}
+
+function Get-UnlistedVM([string[]] $Answering, [hashtable] $Listed) {
+    # Stopping a role takes its configuration offline too, and Hyper-V then lists its VM on no node. Its files are intact.
+    # The volumes that the role depends on prove nothing, because they may lack that of a parent.
+    foreach ($resource in @(Get-VMResource | Where-Object { "$($_.State)" -ne 'Online' -and $Answering -contains (Get-NameOf $_.OwnerNode) })) {
+        $id = Get-VMId $resource
+        if (-not $Listed.ContainsKey($id)) { @{ Id = $id; Name = Get-NameOf $resource.OwnerGroup; ComputerName = Get-NameOf $resource.OwnerNode } }
+        Confirm-Progress
+    }
+}
+
+function Assert-HarmlessRole($VM, [bool] $CanLose) {
+    $doubt = "Can't determine the files of $($VM.Name): its role is stopped, so no node lists it."
+    Assert-Harmless $doubt $CanLose "unreadable-vm|$($VM.Id)" $VM.Name 'Start its role'
 }
 
 function Get-DiskUse([string] $Node) {
@@ -222,12 +253,17 @@ function Test-MissingFile([string] $Node, [string] $Path, $Failure) {
 }
 
 function Assert-NoVMOnVolume([string] $Folder, [switch] $Running, [string[]] $Except) {
-    foreach ($vm in @(Get-NodeVM (Get-RunningNodes) | Where-Object { $Except -notcontains $_.Name })) {
+    $nodes, $listed = @(Get-RunningNodes), @{}
+    foreach ($vm in @(Get-NodeVM $nodes)) {
+        $listed["$($vm.Id)"] = $true
+        if ($Except -contains $vm.Name) { continue }
         if ($Running -and 'Off', 'Saved' -contains "$($vm.State)") { continue }
         foreach ($path in @(Get-NeededPaths $vm | Where-Object { "$_\".StartsWith("$Folder\", 'OrdinalIgnoreCase') })) {
             throw "$($vm.Name) uses $path, which it didn't in the rehearsal."
         }
     }
+    if ($Running) { return }
+    foreach ($stopped in @(Get-UnlistedVM $nodes $listed)) { Assert-HarmlessRole $stopped $true }
 }
 
 function Get-NeededPaths($VM) {

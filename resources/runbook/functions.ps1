@@ -266,6 +266,10 @@ function Get-VMResource {
     Get-ClusterResource | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' }
 }
 
+function Get-VMResourceOf($Role) {
+    $Role | Get-ClusterResource | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' }
+}
+
 function Get-VMId($Resource) {
     "$(($Resource | Get-ClusterParameter -Name VmId).Value)"
 }
@@ -281,8 +285,20 @@ function Get-VMRole([string] $Name, [string] $VMId) {
     }
 }
 
+function Assert-RoleHolds($Role, [string[]] $VMId) {
+    # Starting a role starts all of its VMs.
+    foreach ($resource in @(Get-VMResourceOf $Role)) {
+        if ($VMId -notcontains (Get-VMId $resource)) { throw "The role $($Role.Name) would also start $($resource.Name), which it didn't hold when it was read." }
+    }
+}
+
 function Add-OnlineRoles([string[]] $State) {
-    Get-Role | Where-Object { $State -contains "$($_.State)" } | ForEach-Object { $wasOnline["$($_.Id)"] = $true }
+    foreach ($role in @(Get-Role | Where-Object { $State -contains "$($_.State)" })) {
+        # A role with several VMs is partly online for as long as one of them is off, which is no fault.
+        $isShared = "$($role.State)" -eq 'PartialOnline' -and @(Get-VMResourceOf $role).Count -gt 1
+        $wasOnline["$($role.Id)"] = $true
+        if ($isShared) { $wasOnline["partly $($role.Id)"] = $true }
+    }
 }
 
 function Test-Ignored([string] $Name) {
@@ -630,6 +646,7 @@ function Assert-StillOnline([string[]] $Except) {
     foreach ($role in @(Get-Role)) {
         if (-not "$($role.State)" -or -not "$($role.Id)") { throw "Can't determine the state of $($role.Name)." }
         if ("$($role.State)" -eq 'Online' -or -not $wasOnline["$($role.Id)"]) { continue }
+        if ("$($role.State)" -eq 'PartialOnline' -and $wasOnline["partly $($role.Id)"]) { continue }
         if ($Except -contains $role.Name -or (Test-Ignored $role.Name)) { continue }
         throw "$($role.Name) should be online but is $($role.State). Start it$(Get-OrIgnore $role.Name)."
     }

@@ -34,6 +34,8 @@ function Get-Role { }
 
 function Get-VMResource { }
 
+function Get-UnlistedVM { }
+
 function Get-Migration { }
 
 function Wait-Pool { }

@@ -57,7 +57,9 @@ function Assert-NoBaseImage($VM) {
 function Assert-RoleKnowsFiles($VM) {
     # Move-VMStorage refreshes the role after the move, but only warns if it can't. The VM would then fail to start elsewhere.
     $resources = @(Get-VMRole $VM.Name "$($VM.Id)" | Get-ClusterResource)
-    $configuration = $resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine Configuration' } | Confirm-One
+    # A role has a configuration for each of its VMs.
+    $configurations = @($resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine Configuration' })
+    $configuration = $configurations | Where-Object { (Get-VMId $_) -eq "$($VM.Id)" } | Confirm-One
     $root = "$(($configuration | Get-ClusterParameter -Name VmStoreRootPath).Value)"
     if ($root.TrimEnd('\') -ne "$($VM.ConfigurationLocation)".TrimEnd('\')) {
         throw "The role of $($VM.Name) expects its configuration in '$root', not in $($VM.ConfigurationLocation)."

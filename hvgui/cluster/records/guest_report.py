@@ -27,6 +27,20 @@ class GuestHeartbeat(enum.Enum):
     DISABLED = "disabled"
 
 
+class RoleReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What was read of the role of a real VM, besides its settings."""
+
+    is_unlisted: bool = False
+    """Whether the role is offline or failed, and its owner answers but doesn't list the VM.
+
+    Stopping a role takes the VM's configuration offline too. Its files are intact, but nothing of it can be read.
+    """
+    is_shared: bool = False
+    """Whether the role holds further VMs."""
+    other_resources: int = 0
+    """How many resources it holds that belong to no VM, such as cluster disks."""
+
+
 class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The addresses, heartbeat, uptime and VLANs of a real VM. None stands for a value that wasn't read."""
 
@@ -51,6 +65,7 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The peak of the demand that a table gave the VM, once the lab has replaced that. 0: it isn't from the table."""
     demand_bound_bytes: int | None = None
     """The most that the guest can have demanded, if its history only gives an upper bound for its peak."""
+    role: RoleReport = RoleReport()
 
 
 NOTHING_REPORTED = GuestReport()

@@ -74,6 +74,7 @@ from hvgui.exchange.inventory.sections.nodes_and_hosts import (
     with_host_reserve,
 )
 from hvgui.exchange.inventory.sections.replica_and_backup import InventoryProtection
+from hvgui.exchange.inventory.sections.role_reports import with_role_reports
 from hvgui.exchange.inventory.sections.roles_and_rules import (
     InventoryRoles,
     affinity_of,
@@ -358,7 +359,10 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
     vms = list(FileAnswers(root).add_to(vms, vm_reader.listed))
     images = InventoryImages(storage)
     vms = images.linked(vms, vm_reader.listed)
-    vms = [with_read_folders(vm, vm_reader.listed.get(vm.id), storage) for vm in vms]
+    vms = [
+        with_read_folders(vm, vm_reader.listed.get(vm.id), storage)
+        for vm in with_role_reports(vms, vm_reader.roles, vm_reader.listed, nodes, root)
+    ]
     sans, luns = storage.placed(root)
     listed_bytes = sum(vm.assigned_bytes for vm in vms) if nodes.is_standalone else None
     nodes_with_reserves = [

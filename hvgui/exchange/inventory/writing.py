@@ -51,6 +51,7 @@ from hvgui.exchange.inventory.sections.nodes_and_hosts import (
     storage_systems_table,
 )
 from hvgui.exchange.inventory.sections.replica_and_backup import chain_table, protection_sections, protection_table
+from hvgui.exchange.inventory.sections.role_reports import IS_UNLISTED
 from hvgui.exchange.inventory.sections.roles_and_rules import (
     id_of_network,
     rules_table,
@@ -144,7 +145,7 @@ def inventory_of(
             for node in members
         ],
         "groups": [
-            *(_group(record, vm, role, is_locked=vm.id in locked) for vm, role in clustered),
+            *(_group(record, vms, role, is_locked=vms[0].id in locked) for role, vms in _by_role(clustered).items()),
             *map(_other_group, record.gaps.other_roles),
         ],
         "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_pass_through_resources(clustered)],
@@ -174,6 +175,7 @@ def inventory_of(
             | {"NetworkAdapters": _vm_adapters(cluster, vm, vm.adapters)}
             | protection_table(vm, moment)
             | old_vms.get(vm.id, {})
+            | ({IS_UNLISTED: True} if vm.is_unlisted else {})
             for vm in record.vms
         ],
         **gap_sections(cluster),
@@ -311,12 +313,20 @@ def _other_group(name: str) -> Value:
     return {"Name": name, "GroupType": "Unknown"}
 
 
-def _group(record: ClusterRecord, vm: VirtualMachine, role: str, *, is_locked: bool) -> dict[str, Value]:
+def _by_role(clustered: list[tuple[VirtualMachine, str]]) -> dict[str, list[VirtualMachine]]:
+    by_role: dict[str, list[VirtualMachine]] = {}
+    for vm, role in clustered:
+        by_role.setdefault(role, []).append(vm)
+    return by_role
+
+
+def _group(record: ClusterRecord, vms: list[VirtualMachine], role: str, *, is_locked: bool) -> dict[str, Value]:
+    vm = vms[0]
     return {
         "Name": role,
         "GroupType": _VM_GROUP_TYPE,
         "OwnerNode": _node_name(record, vm.owner),
-        "State": _group_state(vm),
+        "State": _group_state(vms),
         "Priority": int(vm.priority),
         "PreferredOwners": [_node_name(record, node) for node in vm.preferred_owners],
         "AntiAffinityClassNames": list(vm.anti_affinity),
@@ -327,11 +337,13 @@ def _group(record: ClusterRecord, vm: VirtualMachine, role: str, *, is_locked: b
     }
 
 
-def _group_state(vm: VirtualMachine) -> int:
-    """Return the number of Online, Failed or Offline. Groups have other numbers than resources."""
-    if vm.state.holds_memory:
+def _group_state(vms: list[VirtualMachine]) -> int:
+    """Return the number of Online, Failed, PartialOnline or Offline. Groups have other numbers than resources."""
+    if all(vm.state.holds_memory for vm in vms):
         return 0
-    return 2 if vm.is_failed else 1
+    if any(vm.is_failed for vm in vms):
+        return 2
+    return 3 if any(vm.state.holds_memory for vm in vms) else 1
 
 
 def _failover(policy: FailoverPolicy) -> dict[str, Value]:
@@ -349,13 +361,17 @@ def _resource(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str,
     possible = vm.possible_owners
     if possible is None:
         possible = tuple(node.id for node in record.nodes if node.is_member)
+    state = _ONLINE if vm.state.holds_memory else _OFFLINE
+    if vm.is_failed and vm.reported.role.is_shared:
+        state = _FAILED  # Its group doesn't tell which of the VMs has failed.
     return {
         "Name": f"Virtual Machine {vm.name}",
         "ResourceType": "Virtual Machine",
         "OwnerGroup": role,
         "OwnerNode": _node_name(record, vm.owner),
-        "State": _ONLINE if vm.state.holds_memory else _OFFLINE,
+        "State": state,
         "VmId": vm.guid,
+        "OtherResources": vm.reported.role.other_resources,
         "PossibleOwners": [_node_name(record, node) for node in possible],
         "ConfigurationOwners": [_node_name(record, node) for node in possible],
         **({} if vm.move_type is MoveType.LIVE else {"DefaultMoveType": MOVE_TYPES[vm.move_type]}),
@@ -375,11 +391,12 @@ def _pass_through_resources(clustered: list[tuple[VirtualMachine, str]]) -> list
 def _role_names(record: ClusterRecord) -> dict[VmId, str]:
     """Return the name of each role. Role names must be unique, so a duplicate name gets the VM's ID added."""
     names: dict[VmId, str] = {}
-    taken: set[str] = set()
+    first_by_name: dict[str, VirtualMachine] = {}
     for vm in record.vms:
         if vm.highly_available:
-            names[vm.id] = f"{vm.role_name} {vm.guid}" if vm.role_name.lower() in taken else vm.role_name
-            taken.add(vm.role_name.lower())
+            first = first_by_name.setdefault(vm.role_name.lower(), vm)
+            is_shared = vm.reported.role.is_shared and first.reported.role.is_shared and first.owner == vm.owner
+            names[vm.id] = first.role_name if first is vm or is_shared else f"{vm.role_name} {vm.guid}"
     return names
 
 

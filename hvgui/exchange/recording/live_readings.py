@@ -90,6 +90,8 @@ class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     started_ms: int | None = None
     """Since when the VM has been running on its node."""
     addresses: tuple[str, ...] | None = None
+    is_unlisted: bool = False
+    """Whether its role is offline or failed, and its owner answers but doesn't list it: its role is stopped."""
 
 
 class VolumeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

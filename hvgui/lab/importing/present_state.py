@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFaul
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
-from hvgui.cluster.records.vms import ReadFault, VirtualMachine, VmState
+from hvgui.cluster.records.vms import ReadFault, VirtualMachine, VmState, with_listing
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, nanoseconds
@@ -172,7 +172,7 @@ def _updated_vms(
             vm = replace(vm, guest=replace(vm.guest, is_system_assumed=True), highly_available=not record.is_standalone)
             new_vms.append(vm.id)
         if vm is not None:
-            vm = _with_guest(vm, read, epoch_ns)
+            vm = with_listing(_with_guest(vm, read, epoch_ns), is_unlisted=_is_unlisted(vm, read))
             vms.append(vm if owner is None else _updated_vm(vm, read, owner, assigned_bytes))
     # A VM that the reading doesn't list was removed, unless its node hasn't answered.
     answering = {node.name.casefold() for node in reading.nodes if node.silence is None and reading.cluster_answers}
@@ -182,6 +182,12 @@ def _updated_vms(
         if owner.name.casefold() not in answering:
             vms.append(_updated_vm(vm, VmReading(vm.guid, "", owner.name, is_left_failed=vm.is_failed), owner, 0))
     return tuple(sorted(vms, key=lambda vm: vm.id)), tuple(new_vms)
+
+
+def _is_unlisted(vm: VirtualMachine, read: VmReading) -> bool:
+    """A poll without the VM's name has only read its role, which doesn't tell whether the VM is back."""
+    is_still_down = not read.name and not (read.state or vm.state).holds_memory
+    return read.is_unlisted or (vm.is_unlisted and is_still_down)
 
 
 def _with_guest(vm: VirtualMachine, read: VmReading, epoch_ns: int) -> VirtualMachine:

@@ -132,6 +132,7 @@ class Follower:
         self._read_times = ReadTimes()
         self._members_changed_ms = 0
         self._known_gaps: set[object] = set()
+        self._relisted_vms: set[str] = set()
 
     @property
     def read_fully_ms(self) -> int:
@@ -220,7 +221,7 @@ class Follower:
             record = self.past.added_to(record, reading)
         migrations = (job for job in self.work.jobs.values() if job.last.kind.is_migration)
         progress = tuple(self.narrator.progress(job, reading.time_ms) for job in migrations)
-        has_new_gap = self._note_gaps(record)
+        has_new_gap = self._note_gaps(record) | self._note_relisted_vms(reading)
         self.last = Update(
             reading,
             record,
@@ -303,6 +304,14 @@ class Follower:
         earlier_gaps = self._known_gaps
         self._known_gaps = set(gaps)
         return not gaps <= earlier_gaps
+
+    def _note_relisted_vms(self, reading: LightReading) -> bool:
+        """Remember the VMs that can be read again because their roles were started, and return whether one is new."""
+        earlier = self._relisted_vms
+        self._relisted_vms = set()
+        if unread := {vm.guid.lower() for vm in self.configuration.vms if vm.is_unlisted}:
+            self._relisted_vms = {vm.id for vm in reading.vms if vm.id in unread and vm.name and not vm.is_unlisted}
+        return not self._relisted_vms <= earlier
 
     def _outdates_configuration(self, happening: RecordedEvent) -> bool:
         return _changes_configuration(happening) or self._may_change_automatic_checkpoint(happening)

@@ -144,7 +144,8 @@ def _node_reading(cluster: Cluster, node: Node, *, is_silent: bool) -> NodeReadi
 
 def _vm_reading(cluster: Cluster, vm: VirtualMachine) -> VmReading:
     node = cluster.nodes[vm.owner].name
-    return VmReading(vm.guid.lower(), vm.name, node, vm.state, is_left_failed=vm.is_failed, heartbeat=vm.heartbeat)
+    reading = VmReading(vm.guid.lower(), vm.name, node, vm.state, is_left_failed=vm.is_failed, heartbeat=vm.heartbeat)
+    return msgspec.structs.replace(reading, is_unlisted=vm.is_unlisted)
 
 
 def _volume_readings(cluster: Cluster) -> tuple[VolumeReading, ...]:

@@ -140,4 +140,6 @@ def _completed_vm(vm: VmReading, last: VmReading | None, *, is_silent: bool) -> 
     if is_silent and vm.addresses is None:
         # Only its role was read. An address that stops answering is just what people look up now.
         vm = replace(vm, addresses=last.addresses)
+    if is_silent and last.is_unlisted and vm.state is last.state:
+        vm = replace(vm, is_unlisted=True)
     return vm if vm.name else replace(vm, name=last.name)

@@ -27,6 +27,7 @@ from hvgui.exchange.recording.live_readings import (
     VmReading,
     VolumeReading,
 )
+from hvgui.real_cluster.following.last_known_values import is_up
 from hvgui.real_cluster.powershell.guest_watch import GuestWatch
 from hvgui.real_cluster.powershell.known_names import KnownNames, usual_role_names
 from hvgui.real_cluster.powershell.node_boots import NodeBoots
@@ -38,7 +39,9 @@ from hvgui.real_cluster.powershell.script_questions import ROUND_MS, ScriptQuest
 from hvgui.real_cluster.powershell.wmi_states import (
     ROLE_FAILED,
     ROLE_IS_QUEUED,
+    ROLE_ONLINE,
     VmEvidence,
+    is_role_at_rest,
     node_reading,
     summary_state,
     vm_state,
@@ -230,8 +233,8 @@ class Assembler:
         if removed_roles := self._roles_before.keys() - {role.name for role in answer.rows.roles or ()}:
             # Another VM may get the name of a role that is gone.
             removed_keys = set(map(str.casefold, removed_roles))
-            vm_of_role = {role: vm for role, vm in self.names.vm_of_role.items() if role not in removed_keys}
-            self.names = replace(self.names, vm_of_role=vm_of_role)
+            vms_of_role = {role: vms for role, vms in self.names.vms_of_role.items() if role not in removed_keys}
+            self.names = replace(self.names, vms_of_role=vms_of_role)
         self.nodes = tuple(dict.fromkeys(row.name for row in answer.rows.nodes or ()))
 
     def _recent_rows(self, answer: TimedAnswer | None, now_ms: int) -> Rows | None:
@@ -265,15 +268,15 @@ class Assembler:
         """Return the roles by the IDs of their VMs."""
         role_rows = cluster.roles if cluster else None
         rows = {row.name.casefold(): row for row in role_rows or ()}
-        vm_of_role = self.names.vm_of_role
-        self.unknown_roles = {name: row.owner_node for name, row in rows.items() if name not in vm_of_role}
+        vms_of_role = self.names.vms_of_role
+        self.unknown_roles = {name: row.owner_node for name, row in rows.items() if name not in vms_of_role}
         if not self.names.cluster:
-            vm_of_role = self._vms_by_usual_role_name()
-        roles = {vm_of_role[name]: row for name, row in rows.items() if name in vm_of_role}
+            vms_of_role = self._vms_by_usual_role_name()
+        roles = {vm: row for name, row in rows.items() for vm in vms_of_role.get(name, ())}
         self.role_names = {vm: row.name for vm, row in roles.items()}
         return roles
 
-    def _vms_by_usual_role_name(self) -> dict[str, str]:
+    def _vms_by_usual_role_name(self) -> dict[str, tuple[str, ...]]:
         """Guess the VM of each role by name, until the collector has read the roles.
 
         Without its role, a failed VM would seem to be merely off.
@@ -283,7 +286,7 @@ class Assembler:
             for vm, listing in listings.items():
                 for role in usual_role_names(listing.name):
                     namesakes[role].add(vm)
-        return {role: min(vms) for role, vms in namesakes.items() if len(vms) == 1}
+        return {role: tuple(vms) for role, vms in namesakes.items() if len(vms) == 1}
 
     def _vms(
         self, nodes: tuple[NodeReading, ...], roles: Mapping[str, RoleRow], migrating: Mapping[str, str]
@@ -293,6 +296,7 @@ class Assembler:
         by_name = {node.name.casefold(): node for node in nodes}
         down = {node.name for node in nodes if node.state is NodeState.DOWN}
         has_cluster = any(node.state is not None for node in nodes)
+        listing_nodes = self._listing_nodes(nodes, roles)
         vms = []
         summaries = []
         for vm in sorted(listings_by_vm):
@@ -320,10 +324,18 @@ class Assembler:
                 reading = self._guests.with_guest_facts(
                     replace(reading, name=listing.name), listing.summary, listing.asked_ms
                 )
+            elif role is not None and node_name in listing_nodes and is_role_at_rest(role, role_before, state):
+                reading = replace(reading, is_unlisted=True)
             vms.append(reading)
             summaries.append(summary)
         self._remember(nodes, vms)
         return tuple(vms), summaries
+
+    def _listing_nodes(self, nodes: Iterable[NodeReading], roles: Mapping[str, RoleRow]) -> set[str]:
+        """Return the nodes whose list of VMs counts. Without its service, Hyper-V lists none, and gives no error."""
+        with_online_role = {role.owner_node.casefold() for role in roles.values() if role.state == ROLE_ONLINE}
+        answering = (node.name for node in nodes if node.silence is None and is_up(node))
+        return {name for name in answering if self._listings[name] or name.casefold() not in with_online_role}
 
     def _listings_by_vm(self, nodes: Iterable[NodeReading], roles: Mapping[str, RoleRow]) -> dict[str, list[_Listing]]:
         """Return what the answering nodes list about each VM. A VM with a role is included even if none lists it."""

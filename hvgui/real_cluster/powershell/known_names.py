@@ -25,7 +25,7 @@ class KnownNames(msgspec.Struct, frozen=True):
 
     cluster: str = ""
     utc_offset_minutes: int = 0
-    vm_of_role: dict[str, str] = {}
+    vms_of_role: dict[str, tuple[str, ...]] = {}
     disks_of_vm: dict[str, frozenset[str]] = {}
     """The `disk_family` of each disk, by the ID of its VM."""
     resource_of_volume: dict[str, str] = {}
@@ -38,11 +38,16 @@ class KnownNames(msgspec.Struct, frozen=True):
         """Return these names, updated with those of a new reading, which may cover only a part of the cluster."""
         disks_of_vm = self.disks_of_vm | latest.disks_of_vm
         if not latest.cluster:
-            return replace(self, vm_of_role=self.vm_of_role | latest.vm_of_role, disks_of_vm=disks_of_vm)
+            return replace(self, vms_of_role=self.vms_of_role | latest.vms_of_role, disks_of_vm=disks_of_vm)
         # A role may have been created and read alone since this reading began.
-        listed_vms = set(latest.vm_of_role.values())
-        newer_roles = {role: vm for role, vm in self.vm_of_role.items() if vm not in listed_vms}
-        return replace(latest, vm_of_role=newer_roles | latest.vm_of_role, disks_of_vm=disks_of_vm)
+        listed_vms = latest.vms_with_role
+        newer_roles = {role: vms for role, vms in self.vms_of_role.items() if listed_vms.isdisjoint(vms)}
+        return replace(latest, vms_of_role=newer_roles | latest.vms_of_role, disks_of_vm=disks_of_vm)
+
+    @property
+    def vms_with_role(self) -> set[str]:
+        """Return the IDs of the VMs of all roles."""
+        return {vm for vms in self.vms_of_role.values() for vm in vms}
 
 
 def collected_sections(content: bytes) -> JsonObject:
@@ -56,11 +61,11 @@ def collected_sections(content: bytes) -> JsonObject:
 def known_names(inventory: JsonObject) -> KnownNames:
     """Return the names in what the collector has written."""
     root = PsObject(inventory, "", Findings())
-    roles = {
-        resource.text("OwnerGroup").casefold(): guid_in(resource.text("VmId"))
-        for resource in root.objects("resources")
-        if resource.has("VmId")
-    }
+    roles: dict[str, tuple[str, ...]] = {}
+    for resource in root.objects("resources"):
+        role = resource.text("OwnerGroup").casefold()
+        if vm_id := guid_in(resource.text("VmId")):
+            roles[role] = (*roles.get(role, ()), vm_id)
     disks = {
         guid_in(vm.text("Id")): frozenset(
             disk_family(drive.text("Path", longest=4_000))
@@ -81,7 +86,7 @@ def known_names(inventory: JsonObject) -> KnownNames:
     return KnownNames(
         name,
         int(root.number("utcOffsetMinutes") or 0),
-        {role: vm for role, vm in roles.items() if vm},
+        roles,
         disks,
         {folder: resource for folder, resource in volumes.items() if folder},
         root.child("quorum").text("QuorumResource").casefold(),

@@ -69,7 +69,7 @@ class VmReadingPlan:
 
 def _candidates(role: str, owner: str, reading: LightReading, names: KnownNames) -> list[VmReading]:
     """Return the VMs that a role may belong to."""
-    with_role = set(names.vm_of_role.values())
+    with_role = names.vms_with_role
     vms = [vm for vm in reading.vms if vm.node.casefold() == owner.casefold() and vm.id not in with_role]
     named_like_role = [vm for vm in vms if role in usual_role_names(vm.name)]
     return named_like_role or vms

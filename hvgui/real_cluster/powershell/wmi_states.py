@@ -108,6 +108,12 @@ def vm_state(vm: VmEvidence) -> VmState | None:
     return state or _role_state(vm, role)
 
 
+def is_role_at_rest(role: RoleRow, role_before: int | None, state: VmState | None) -> bool:
+    """Return whether a role stays offline or failed, so that neither a move nor a failover explains a missing VM."""
+    is_down = role.state in (ROLE_OFFLINE, ROLE_FAILED) and role.state == role_before
+    return is_down and (state in (VmState.OFF, VmState.SAVED) or role.state == ROLE_FAILED)
+
+
 def _role_state(vm: VmEvidence, role: RoleRow) -> VmState | None:
     """Return a VM's state from its role alone, which is online for a paused VM too, and offline for a saved one."""
     is_unmonitored = vm.owner_state is NodeState.ISOLATED or role.status_information & _ROLE_IS_UNMONITORED

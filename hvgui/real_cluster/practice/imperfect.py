@@ -17,6 +17,8 @@ FORGOTTEN_VM = "OLD01"
 """The VM whose disk was deleted."""
 UNREADABLE_VM = "OLD02"
 """The VM whose disk is damaged, so nobody knows what that builds on."""
+STOPPED_VM = "LAB349"
+"""A colleague stops its role, so that no node lists it."""
 _FILE_NOT_FOUND = 0x80070002
 _FILE_CORRUPT = 0x80070570
 _WEAK_DRIVE = (2, 5)

@@ -4,6 +4,7 @@ Each episode is a generator that yields the seconds to wait. It picks a VM or a 
 is refused, and reverts its changes at the end.
 """
 
+import contextlib
 from collections.abc import Callable, Iterable, Iterator
 from itertools import count
 from random import Random
@@ -18,7 +19,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, in_seconds
 from hvgui.engine.run import is_quiet
 from hvgui.exchange.building.cluster_builder import random_guid
-from hvgui.real_cluster.practice.imperfect import LARGE_VM
+from hvgui.real_cluster.practice.imperfect import LARGE_VM, STOPPED_VM
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.core.request import Request
@@ -29,7 +30,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import ImportVm
-from hvgui.requests.vms.lifecycle import ShutDownVm, TurnOffVm
+from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 
@@ -240,7 +241,7 @@ class PracticeProgram:
 
 
 class ImperfectProgram(PracticeProgram):
-    """On the imperfect cluster, a move lasts for hours, and backups and silences last for minutes."""
+    """On the imperfect cluster, a move lasts for hours, backups and silences for minutes, and a role is stopped."""
 
     _backup_seconds = 420.0
     _silence_seconds = 240.0
@@ -249,9 +250,18 @@ class ImperfectProgram(PracticeProgram):
         large = next(vm for vm in self._cluster.vms.values() if vm.name == LARGE_VM)
         self._try(MoveStorage(large.id, max(self._cluster.volumes)))
         yield _FIRST_PAUSE_SECONDS
+        yield from self._play(self._stop_role)
         while True:
             for episode in (self._back_up, self._silence, self._migrate):
                 yield from self._play(episode)
+
+    def _stop_role(self) -> Episode:
+        """Like Stop Role of Failover Cluster Manager, which saves the VM. Nobody starts it again."""
+        vm = next((vm.id for vm in self._cluster.vms.values() if vm.name == STOPPED_VM), None)
+        if vm is not None and self._try(SaveVm(vm)):
+            yield from self._until_idle(vm)
+            with contextlib.suppress(ValueError, KeyError):  # The user may have been quicker.
+                self._simulated.stop_role(vm)
 
 
 def _exported(model: VirtualMachine, guid: str) -> VirtualMachine:

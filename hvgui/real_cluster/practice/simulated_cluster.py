@@ -16,16 +16,18 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, with_listing
 from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, disk_latency_seconds, disks_in_use
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, quorum_status
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
+from hvgui.cluster.rules.vms.roles import role_mates
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.inventory.format.powershell_json import Value
+from hvgui.exchange.inventory.sections.role_reports import IS_UNLISTED
 from hvgui.exchange.inventory.writing import inventory_of, written_checkpoint_id
 from hvgui.exchange.recording.live_readings import (
     DiskLoad,
@@ -141,6 +143,17 @@ class SimulatedCluster:
         self._note_changes()
         return outcome
 
+    def stop_role(self, vm_id: VmId) -> None:
+        """Stop the role of a VM that is off or saved, with its configuration. No node then lists the role's VMs."""
+        cluster = self.world.cluster
+        vm = cluster.vms[vm_id]
+        vms = (vm, *role_mates(cluster, vm))
+        if not vm.highly_available or any(stopped.state.holds_memory or stopped.task is not None for stopped in vms):
+            raise ValueError(f"{vm.name} has no role, or one that is still running.")
+        for stopped in vms:
+            cluster.put(with_listing(stopped, is_unlisted=True))
+        self._note_changes()
+
     def silence(self, node_name: str) -> None:
         """Let Hyper-V on a node stop answering. Its VMs keep running, and the cluster says that it's up."""
         if all(node.name != node_name for node in self.world.cluster.nodes.values()):
@@ -227,6 +240,7 @@ class SimulatedCluster:
         inventory = inventory_of(record, self._moment(self.world.now_ns))
         for section in ("hosts", "vms"):
             inventory[section] = _without_nodes(inventory[section], silent)
+        inventory["vms"] = _without_unlisted(inventory["vms"])
         inventory["hosts"] = self._with_pending_restarts(inventory["hosts"])
         if not record.is_standalone:
             inventory["volumeStates"] = self._volume_states()
@@ -310,7 +324,8 @@ class SimulatedCluster:
             for node in self._noticed.values()
         )
         members = (vm for vm in cluster.vms.values() if vm.owner in self._noticed)
-        vms = [vm for vm in members if vm.owner in answering or (has_roles and vm.highly_available)]
+        listed = {vm.id for vm in cluster.vms.values() if vm.owner in answering and not vm.is_unlisted}
+        vms = [vm for vm in members if vm.id in listed or (has_roles and vm.highly_available)]
         queued = {task.vm for task in cluster.tasks.values() if task.state is TaskState.QUEUED and has_roles}
         sample = metrics_sample(self.world)
         running = [vm for vm in vms if vm.owner in answering and vm.is_running]
@@ -340,9 +355,12 @@ class SimulatedCluster:
 
     def _vm_reading(self, vm: VirtualMachine, *, answers: bool, is_queued: bool) -> VmReading:
         node = self._noticed[vm.owner]
-        name = vm.name if answers else ""
-        state = vm.state if answers else self._role_state(vm, node)
+        is_listed = answers and not vm.is_unlisted
+        name = vm.name if is_listed else ""
+        state = vm.state if is_listed else self._role_state(vm, node)
         reading = VmReading(vm.guid.lower(), name, node.name, state, is_queued, vm.is_failed)
+        if answers and vm.is_unlisted:
+            reading = replace(reading, is_unlisted=True)
         if answers and vm.is_running:
             reading = self._with_guest(reading, vm)
         elif answers and vm.state is VmState.STARTING:
@@ -456,6 +474,12 @@ def _without_nodes(entries: Value, names: set[str]) -> Value:
     if not isinstance(entries, list):
         return entries
     return [entry for entry in entries if not isinstance(entry, dict) or entry["ComputerName"] not in names]
+
+
+def _without_unlisted(entries: Value) -> Value:
+    if not isinstance(entries, list):
+        return entries
+    return [entry for entry in entries if not isinstance(entry, dict) or IS_UNLISTED not in entry]
 
 
 def _sampled_vm(vm: VirtualMachine) -> Value:

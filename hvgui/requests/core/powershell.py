@@ -334,11 +334,13 @@ def get_role(cluster: Cluster, vm: VmId) -> str:
     return get("Get-ClusterGroup", role_name(cluster, vm))
 
 
-def get_vm_resource(cluster: Cluster, vm: VmId) -> str:
-    """Return the command that gets the virtual machine resource of a VM's role, whatever its name is."""
-    return (
-        f"{get_role(cluster, vm)} | Get-ClusterResource | Where-Object {{ $_.ResourceType.Name -eq 'Virtual Machine' }}"
-    )
+def get_vm_resource(cluster: Cluster, vm: VmId, resource_type: str = "Virtual Machine") -> str:
+    """Return the command that gets a VM's own resource of its role, whatever its name is."""
+    is_wanted = f"$_.ResourceType.Name -eq {quoted(resource_type)}"
+    machine = cluster.vms.get(vm)
+    if machine is not None and machine.reported.role.is_shared:
+        is_wanted += f" -and ($_ | Get-ClusterParameter -Name VmId).Value -eq {quoted(machine.guid)}"
+    return f"{get_role(cluster, vm)} | Get-ClusterResource | Where-Object {{ {is_wanted} }}"
 
 
 def get_drive(vm: str, slot: Slot) -> str:

@@ -71,6 +71,7 @@ class _PolicyRequest(JoinedRequest, frozen=True):
     """The base of requests on the policy of one clustered VM."""
 
     needs_cluster = True
+    needs_only_role = True
 
     vm: VmId
 

@@ -106,6 +106,7 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
     """Move a VM to another node offline. A running VM is shut down first and started there."""
 
     needs_cluster = True
+    needs_only_role = True
 
     vm: VmId
     to: NodeId

@@ -48,6 +48,7 @@ from hvgui.requests.checks.vms.automatic_checkpoints import (
     lost_checkpoint_warnings,
     stop_merge_warnings,
 )
+from hvgui.requests.checks.vms.role_checks import role_start_warnings, started_with, starts_through_role
 from hvgui.requests.checks.vms.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.vms.vm_feature_warnings import (
     forced_shutdown_warning,
@@ -56,7 +57,17 @@ from hvgui.requests.checks.vms.vm_feature_warnings import (
 )
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import ROOM_FOR_VMS, STATES, Facts, Needs
-from hvgui.requests.core.powershell import get_vm, is_2012, on_role, shut_down_guest, truth, vm_by_wmi
+from hvgui.requests.core.powershell import (
+    comment,
+    get_vm,
+    get_vm_resource,
+    is_2012,
+    on_role,
+    shut_down_guest,
+    steps,
+    truth,
+    vm_by_wmi,
+)
 from hvgui.requests.core.problems import UNSAVED_WORK, Problem, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
@@ -157,6 +168,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
     leads_to = VmState.RUNNING
     allowed = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
     from_states = (VmState.PAUSED,)
+    needs_only_role = True
     cmdlet = "Start-VM"
     wmi_state = 2
 
@@ -176,6 +188,9 @@ class StartVm(VmRequest, frozen=True, tag="start"):
             problems += tuple(unread_memory_file_warnings(cluster, vm))
             if vm.state is VmState.SAVED:
                 problems += tuple(resume_warnings(cluster, (vm,)))
+            for mate in started_with(cluster, vm):
+                problems += (*blockers(start_problems(cluster, mate)), *ruined_disk_warnings(cluster, mate))
+            problems += tuple(role_start_warnings(cluster, vm))
         first = starts_first(cluster, vm)
         if not first:
             return problems
@@ -190,7 +205,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
         if vm is None:
             return ()
         earlier_vms = (cluster.vms[earlier] for earlier in starts_first(cluster, vm))
-        return filter(is_off, (*earlier_vms, vm))
+        return filter(is_off, (*earlier_vms, vm, *started_with(cluster, vm)))
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
         vm = cluster.vms[self.vm]
@@ -199,13 +214,9 @@ class StartVm(VmRequest, frozen=True, tag="start"):
             yield Needs({Topic.REPLICATION: ("is-replica",)}, (vm,))
 
     def statements(self, cluster: Cluster) -> str:
-        # Only the cluster knows the start order, and brings a failed role online.
         vm = cluster.vms.get(self.vm)
-        if vm is not None and vm.highly_available and vm.is_failed:
-            return on_role(cluster, self.vm, "Start-ClusterGroup")
-        if vm is not None and cluster.group_sets.before(vm.id):
-            return on_role(cluster, self.vm, "Start-ClusterGroup")
-        if not is_2012(cluster) and (vm is None or vm.highly_available):
+        needs_role = not is_2012(cluster) if vm is None else starts_through_role(cluster, vm)
+        if needs_role:
             return on_role(cluster, self.vm, "Start-ClusterGroup")
         return super().statements(cluster)
 
@@ -296,7 +307,11 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
         # It's the cluster that lets a VM wait.
         vm = cluster.vms.get(self.vm)
         if vm is not None and _waits_to_start(cluster, vm):
-            return on_role(cluster, self.vm, "Stop-ClusterGroup")
+            return steps(
+                on_role(cluster, self.vm, "Stop-ClusterGroup"),
+                comment("That has taken its configuration offline too, without which no node lists the VM."),
+                f"{get_vm_resource(cluster, self.vm, 'Virtual Machine Configuration')} | Start-ClusterResource",
+            )
         return super().statements(cluster)
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:

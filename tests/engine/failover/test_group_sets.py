@@ -250,7 +250,9 @@ def in_turn(delay_seconds: float) -> Lab:
 
 def test_queued_vm_can_be_turned_off() -> None:
     lab = in_turn(80_000.0)
-    assert "Stop-ClusterGroup" in TurnOffVm(APP).statements(lab.world.cluster)
+    stop, _, list_again = TurnOffVm(APP).statements(lab.world.cluster).splitlines()
+    assert "Stop-ClusterGroup" in stop
+    assert list_again.endswith("'Virtual Machine Configuration' } | Start-ClusterResource")
     lab.ask(TurnOffVm(APP))
     vm = lab.world.cluster.vms[APP]
     assert (vm.state, vm.task) == (VmState.OFF, None)

@@ -4,12 +4,13 @@ from functools import cache
 from pathlib import Path
 
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.real_cluster.practice.imperfect import LARGE_VM, imperfect_record
+from hvgui.real_cluster.practice.imperfect import LARGE_VM, STOPPED_VM, imperfect_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.senders import translate_request
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 from hvgui.requests.vms.import_and_clone import ImportVm
+from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.powershell.mock_state import state_of
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
@@ -21,13 +22,16 @@ _record = cache(imperfect_record)
 
 
 class HarshCluster(CarriedCluster):
-    """A colleague moves the large VM on HV04, and a VM there is being backed up. Changes are allowed."""
+    """A colleague moves the large VM on HV04, a VM there is being backed up, and a role is stopped."""
 
     def __init__(self, recording: Path, record=None) -> None:
         simulated = self.simulated = SimulatedCluster(record or _record())
         assert simulated.apply(MoveStorage(self.true_vm(LARGE_VM).id, 3)).accepted
         self.back_up(self.true_vm("APP04"))
         super().__init__(recording, SteppedSource(simulated))
+        assert simulated.apply(TurnOffVm(self.true_vm(STOPPED_VM).id)).accepted
+        simulated.stop_role(self.true_vm(STOPPED_VM).id)
+        self.read(seconds=1)
         self.gate.allow(self.session.name, may_lose=True)
 
     def close(self) -> None:

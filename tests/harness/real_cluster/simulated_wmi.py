@@ -182,7 +182,11 @@ class SimulatedWmi:
         jobs = [job for job in self.truth.jobs if job.node == node]
         if wmi_class == "Msvm_SummaryInformation":
             moves = self._moves()
-            rows = [self._summary(row, vm, jobs) for row, vm in enumerate(self.truth.vms) if vm.node == node]
+            rows = [
+                self._summary(row, vm, jobs)
+                for row, vm in enumerate(self.truth.vms)
+                if vm.node == node and not vm.is_unlisted
+            ]
             for row in rows:
                 move = moves.get(row["Name"].lower())
                 row["EnabledState"] = 9 if move and move.counters and move.counters.is_blackout else row["EnabledState"]

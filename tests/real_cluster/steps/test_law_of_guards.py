@@ -17,7 +17,7 @@ from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.moment_lab import world_of_moment
-from hvgui.real_cluster.practice.imperfect import UNREADABLE_VM
+from hvgui.real_cluster.practice.imperfect import STOPPED_VM, UNREADABLE_VM
 from hvgui.real_cluster.steps.confirmation.accepted_obstacles import UnacceptedObstaclesError
 from hvgui.real_cluster.steps.step_process import script_result
 from hvgui.requests.core.powershell import TIMED
@@ -154,7 +154,7 @@ def test_work_on_the_node_refuses_its_drain_in_the_confirmation_as_in_the_script
 def _finds_users(harsh):
     harsh.colleague(CASES[Kind.CHECKPOINT].request(harsh.true_vm("APP01")))
     vm = harsh.read_vm("APP01")
-    keys = [f"unreadable-vm|{harsh.read_vm(UNREADABLE_VM).guid}"]
+    keys = [f"unreadable-vm|{harsh.read_vm(name).guid}" for name in (UNREADABLE_VM, STOPPED_VM)]
     return harsh.prepare(DeleteSnapshot(vm.id, vm.snapshots[0].id), accepted_keys=keys)
 
 

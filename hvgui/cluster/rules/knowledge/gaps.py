@@ -448,6 +448,12 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
         return _REMEDIES[topic].format(cluster=cluster.noun)
     if _is_of_table(cluster, gap):
         return "Enter the memory in the VM's settings."
+    if _is_of_stopped_roles(cluster, gap):
+        return "Hyper-V only lists a VM once its role has been started."
+    return _remedy_by_reading(cluster, gap)
+
+
+def _remedy_by_reading(cluster: Cluster, gap: FactGap) -> str:
     read = f"Read the {cluster.noun} again"
     if gap.topic is Topic.UNKNOWN_QUERY and gap.notes and gap.barrier is None:
         return f"{gap.notes[0].removesuffix('.')}. {read}."
@@ -472,6 +478,12 @@ def is_of_unopened_files(cluster: Cluster, gap: FactGap) -> bool:
     if gap.topic is not Topic.DISK_SIZES or gap.barrier is not None or not gap.vms:
         return False
     return all(vm is not None and vm.protection.unopened_files for vm in map(cluster.vms.get, gap.vms))
+
+
+def _is_of_stopped_roles(cluster: Cluster, gap: FactGap) -> bool:
+    """Return whether a gap is only about VMs that no node lists, so that another reading wouldn't close it."""
+    vms = [cluster.vms.get(vm) for vm in gap.vms]
+    return bool(vms) and not gap.nodes and all(vm is not None and vm.is_unlisted for vm in vms)
 
 
 def _is_of_table(cluster: Cluster, gap: FactGap) -> bool:

@@ -5,6 +5,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.vms.roles import has_stopped_role
 
 WAIT_FOR_ISOLATED_NODE = "Wait until its node is back, or until it has failed over."
 
@@ -21,6 +22,8 @@ def vm_state_words(cluster: Cluster | None, vm: VirtualMachine) -> str:
     """Return a VM's state as it follows `it is`, in the same words as the tree. Without a cluster, its own state."""
     if cluster is not None and is_lost_unnoticed(cluster, vm):
         return "unmonitored"
+    if has_stopped_role(vm):
+        return "stopped with its role"
     return label(vm.state)
 
 

@@ -561,7 +561,7 @@ class _GapSearch:
         root = self._root
         missing = GapCause.MISSING
         for node in cluster.nodes:
-            vms = cluster.vms_on(node)
+            vms = [vm for vm in cluster.vms_on(node) if vm in parts.vms.listed or not cluster.vms[vm].is_unlisted]
             if not any(vm in parts.vms.listed for vm in vms) and (vms or node not in self._entries["hosts"]):
                 self._add(Topic.NODE, missing, _Scope(nodes=(node,)))
         # A VM that runs has `unread_memory` instead.

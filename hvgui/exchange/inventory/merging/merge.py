@@ -28,6 +28,7 @@ from hvgui.exchange.inventory.merging.entries import (
 )
 from hvgui.exchange.inventory.merging.failed_queries import keep_values_of_failed_queries, queries_of
 from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
+from hvgui.exchange.inventory.sections.role_reports import IS_UNLISTED
 from hvgui.exchange.inventory.sections.roles_and_rules import InventoryRoles, Role
 from hvgui.exchange.inventory.sections.standalone import STANDALONE
 
@@ -195,7 +196,10 @@ class _InventoryMerge:
         if self._would_be_listed(vm):
             if role is None:
                 return False
-            if self._is_whole:
+            if self._has_read_roles:
+                vm[IS_UNLISTED] = (role.is_offline or role.is_failed) and self._has_really_answered(node)
+            # That a stopped role hides its VM says nothing against the node's list.
+            if self._is_whole and not (role.is_offline and vm.get(IS_UNLISTED)):
                 where = f"{vm['ComputerName']}: {vm.get('Name')}"
                 self._problems.append({"where": where, "message": "It has a role, but its node didn't list it."})
         if node in self._asked or vm_key(vm) in self._extent.vms:
@@ -209,6 +213,12 @@ class _InventoryMerge:
         node = node_key(vm)
         queries = [(_ONE_VM, node, name_key(vm)), *((pattern, node, "") for pattern in _ALL_VMS)]
         return node in self._answered and self._failures.keys().isdisjoint(queries)
+
+    def _has_really_answered(self, node: str) -> bool:
+        """Without its management service, Hyper-V lists nothing, and gives no error."""
+        if node in map(node_key, entries_in(self._new, "vms")):
+            return True
+        return not any(role.online and short_name(role.owner) == node for role in self._roles.all())
 
     def _merge_per_node_sections(self) -> None:
         for sample in entries_in(self._old, "samples"):

@@ -39,6 +39,7 @@ from hvgui.exchange.inventory.format.enumerations import (
     GROUP_ONLINE,
     PRIORITIES,
     RESILIENCY_LEVELS,
+    RESOURCE_ONLINE,
     SMB_TRAFFIC,
     STARTUP_SETTINGS,
     TRANSPORTS,
@@ -51,6 +52,7 @@ _UNSET_THRESHOLD = 4_294_967_295
 _UNSET_PERIOD = 4_294_967_295
 """What an unset FailoverThreshold or ResiliencyPeriod is written as (-1 as an unsigned number)."""
 _MAX_FAILURES = 1_000_000
+_MAX_RESOURCES = 100_000
 _LONGEST_NAME = 100
 _LONGEST_SECONDS = 7 * 86_400
 _LONGEST_HOURS = 10_000.0
@@ -81,6 +83,13 @@ class Role(msgspec.Struct):
     is_failed: bool = False
     configuration_owners: tuple[str, ...] = ()
     """The possible owners of its resource of the type Virtual Machine Configuration."""
+    is_offline: bool = False
+    """Whether its state was read as Offline. Unlike `online`, it tells that from a state that wasn't read."""
+    is_shared: bool = False
+    """Whether the group holds further VMs. Each has a `Role` of its own, with the group's name and settings."""
+    vm_name: str = ""
+    """What the resource calls the VM of a shared role. It stands in for the name of a VM that no node lists."""
+    other_resources: int = 0
 
 
 def guid_in(text: str) -> str:
@@ -98,9 +107,18 @@ class InventoryRoles:
         self._roles: dict[str, Role] = {}
         for group in root.objects("groups"):
             self._add_group(group)
+        self._of_further_vms: list[Role] = []
+        self._resources: dict[str, PsObject] = {}
         for resource in root.objects("resources"):
             self._add_resource(resource)
-        self._by_guid = {role.vm_guid: role for role in self._roles.values() if role.vm_guid}
+        self._by_guid = {role.vm_guid: role for role in self.all() if role.vm_guid}
+        for role in self.all():
+            if role.is_shared and role.vm_guid in self._resources:
+                _take_own_state(role, self._resources[role.vm_guid])
+
+    def all(self) -> list[Role]:
+        """Return a role for each VM."""
+        return [*self._roles.values(), *self._of_further_vms]
 
     def of(self, guid: str, name: str) -> Role | None:
         """Return the role of a VM, marked as matched."""
@@ -119,7 +137,7 @@ class InventoryRoles:
 
     def unmatched(self) -> list[Role]:
         """Return the roles of VMs that no node reported."""
-        return [role for role in self._roles.values() if not role.matched and (role.certain or role.vm_guid)]
+        return [role for role in self.all() if not role.matched and (role.certain or role.vm_guid)]
 
     def _add_group(self, group: PsObject) -> None:
         kind = group.raw("GroupType")
@@ -147,6 +165,7 @@ class InventoryRoles:
             preferred_site=next(iter(group.names("PreferredSite")), "")[:_LONGEST_NAME],
             certain=kind is not None,
             is_failed=group.text("State").lower() in ("2", "failed"),
+            is_offline=group.text("State").lower() in ("1", "offline"),
         )
 
     def _failover(self, group: PsObject) -> FailoverPolicy:
@@ -194,12 +213,26 @@ class InventoryRoles:
                 return
             role = Role(group, resource.where, owner=resource.text("OwnerNode"))
             self._roles[group.lower()] = role
+        if guid and role.vm_guid not in ("", guid) and role.vm_guid in self._resources and guid not in self._resources:
+            role.is_shared = True
+            role = replace(role, vm_guid=guid, possible_owners=(), configuration_owners=(), move_type=MoveType.LIVE)
+            self._of_further_vms.append(role)
+        self._resources.setdefault(guid, resource)
         role.vm_guid = role.vm_guid or guid
+        role.other_resources = resource.count("OtherResources", most=_MAX_RESOURCES) or 0
         role.possible_owners = role.possible_owners or resource.names("PossibleOwners")
         role.configuration_owners = role.configuration_owners or resource.names("ConfigurationOwners")
         move_type = resource.one_of(MOVE_TYPE_BY_NUMBER, "DefaultMoveType")
         if move_type is not None and move_type is not MoveType.LIVE:
             role.move_type = move_type
+
+
+def _take_own_state(role: Role, resource: PsObject) -> None:
+    """A group with several VMs is partly online, or failed, as soon as one of them is."""
+    role.vm_name = resource.text("Name").removeprefix("Virtual Machine ")
+    if (is_online := resource.quietly().one_of(RESOURCE_ONLINE, "State")) is not None:
+        role.online = is_online
+        role.is_failed = resource.text("State").lower() in ("4", "failed")
 
 
 def _resiliency_seconds(group: PsObject) -> float:

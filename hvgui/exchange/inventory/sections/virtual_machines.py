@@ -280,7 +280,7 @@ class InventoryVms:
         )
 
     def _from_role(self, vm: VmId, role: Role, taken: set[str]) -> VirtualMachine:
-        """Create a VM that only the cluster lists, because its node didn't respond."""
+        """Create a VM that only the cluster lists, because its node didn't respond or its role is stopped."""
         owner = self._nodes.find(role.owner) or NodeId(0)
         running = role.online and self._nodes.records[owner].is_up
         state_word = "running" if running else "off"
@@ -300,7 +300,8 @@ class InventoryVms:
         processor = self._nodes.records[owner].processor
         return VirtualMachine(
             id=vm,
-            name=role.name,
+            name=role.vm_name or role.name,
+            role=role.name if role.vm_name else "",
             guid=guid or str(uuid.uuid5(_NAMESPACE, role.where + role.name)),
             is_id_assumed=not guid,
             owner=owner,

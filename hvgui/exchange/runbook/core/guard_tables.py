@@ -17,6 +17,7 @@ _MODULES = (
     "add_disk_guards",
     "failure_leftovers",
     "partner_guards",
+    "role_guards",
 )
 """The order of the guards in a script. Those on the VM itself are quick, and come before any search for files."""
 

@@ -93,7 +93,10 @@ def vm_is(cluster: Cluster, vm: VmId, state: str = "", on: NodeId | None = None)
         state = "'Offline', 'Failed'"
     if not state and cluster.vms[vm].state is VmState.STOPPING:
         state = "'Online', 'Pending'"
-    guard = f"Assert-Role {quoted(role_name(cluster, vm))} {state or state_of(cluster.vms[vm])}"
+    state = state or state_of(cluster.vms[vm])
+    if cluster.vms[vm].reported.role.is_shared:
+        state += ", 'PartialOnline'"
+    guard = f"Assert-Role {quoted(role_name(cluster, vm))} {state}"
     if on is None:
         return guard
     return f"{guard} -On {quoted(node_name(cluster, on))}"

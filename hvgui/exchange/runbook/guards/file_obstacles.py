@@ -18,6 +18,7 @@ from hvgui.requests.checks.disks.needed_files import FILE_NEEDED, user_names
 
 KEEPING_VERBS = ("move", "change")
 """What keeps the data of a file. Nothing valid builds on one that a running VM writes to."""
+_ROLE_IS_STOPPED = "its role is stopped, so no node lists it"
 _UNSEEN_TOPICS = (Topic.DISK_SIZES, Topic.DISK_CHAINS)
 
 
@@ -34,14 +35,32 @@ def search_obstacles(
         return tuple(obstacles)
     is_local = all(file.local_node is not None or file.lun is not None for file in files)
     nodes = [vm.owner] if is_local else [node.id for node in cluster.member_nodes]
-    way_past = WayPast.NOT_NEEDED if verb == "move" else WayPast.CHECK_BOX
     silent = [node for node in nodes if _is_silent(cluster, node)]
-    obstacles += (_silent_node(cluster, node, vm, way_past) for node in silent)
+    obstacles += (_silent_node(cluster, node, vm) for node in silent)
+    way_past = WayPast.NOT_NEEDED if verb == "move" else WayPast.CHECK_BOX
     for other, why in _unreadable_vms(cluster).items():
         owner = cluster.vms[other].owner
         if other != vm.id and owner in nodes and owner not in silent:
             obstacles.append(_unreadable_vm(cluster, cluster.vms[other], why, vm, way_past))
     return tuple(obstacles)
+
+
+def stopped_role_obstacles(cluster: Cluster, needed: str) -> tuple[Obstacle, ...]:
+    """Return the obstacles of a search that can lose the data of any VM that needs something, such as a volume."""
+    return tuple(
+        Obstacle(
+            "unreadable-vm",
+            f"It isn't known whether {vm.name} needs {needed}, because {_ROLE_IS_STOPPED}.",
+            _remedy("Start its role", WayPast.CHECK_BOX),
+            vm.name,
+            way_past=WayPast.CHECK_BOX,
+            object_id=vm.guid,
+            acceptance=f"Go on without checking {vm.name}, although it could lose its disk",
+            runbook_warning=_stops_for_role(vm),
+        )
+        for vm in cluster.vms.values()
+        if vm.is_unlisted
+    )
 
 
 def own_chain_obstacles(vm: VirtualMachine, disks: Sequence[VirtualDisk]) -> tuple[Obstacle, ...]:
@@ -70,14 +89,14 @@ def _is_silent(cluster: Cluster, node: NodeId) -> bool:
     return not cluster.nodes[node].is_up or cluster.nodes[node].unanswered_since_ns is not None
 
 
-def _silent_node(cluster: Cluster, node: NodeId, vm: VirtualMachine, way_past: WayPast) -> Obstacle:
+def _silent_node(cluster: Cluster, node: NodeId, vm: VirtualMachine) -> Obstacle:
     name = cluster.nodes[node].name
     return Obstacle(
         "silent-node",
         f"{name} can't be asked whether one of its VMs needs a file of {vm.name}.",
-        _remedy("Bring the node back", way_past),
+        _remedy("Bring the node back", WayPast.CHECK_BOX),
         name,
-        way_past=way_past,
+        way_past=WayPast.CHECK_BOX,
         object_id=name,
         acceptance=f"Go on without asking {name}, although one of its VMs could lose its disk",
     )
@@ -88,16 +107,22 @@ def _unreadable_vm(
 ) -> Obstacle:
     name = user_names(cluster, [other], vm)
     warning = f"The script stops unless the disks of {name} can be opened, or -Ignore names that VM."
+    if other.is_unlisted:
+        warning = _stops_for_role(other)
     return Obstacle(
         "unreadable-vm",
         f"It isn't known whether {name} builds on a file of {vm.name}, because {why}.",
-        _remedy("Repair that", way_past),
+        _remedy("Start its role" if other.is_unlisted else "Repair that", way_past),
         other.name,
         way_past=way_past,
         object_id=other.guid,
         acceptance=f"Go on without checking {name}, although it could lose its disk",
         runbook_warning=warning if way_past is WayPast.CHECK_BOX else "",
     )
+
+
+def _stops_for_role(vm: VirtualMachine) -> str:
+    return f"The script stops unless the role {vm.role_name} is started, or -Ignore names that role."
 
 
 def _remedy(repair: str, way_past: WayPast) -> str:
@@ -111,7 +136,7 @@ def _unreadable_vms(cluster: Cluster) -> dict[VmId, str]:
     unreadable = dict(_vms_with_unopened_files(cluster))
     for volume in filter(is_out_of_service, cluster.volumes.values()):
         unreadable |= dict.fromkeys(cluster.vms_on_volume(volume.id), f"{volume.name} isn't online")
-    return unreadable
+    return unreadable | {vm.id: _ROLE_IS_STOPPED for vm in cluster.vms.values() if vm.is_unlisted}
 
 
 @remembered_until("doubt_changes")

@@ -8,6 +8,7 @@ from hvgui.cluster.values.windows_paths import is_below, is_on_share
 from hvgui.exchange.runbook.core.guard import Guard
 from hvgui.exchange.runbook.core.guard_tables import LEFT_BEHIND, NEEDS
 from hvgui.exchange.runbook.guards.common_guards import left_if
+from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
 from hvgui.requests.checks.vms.import_checks import is_by_hand
 from hvgui.requests.checks.vms.incoming_vm import IncomingVm, folder_of
 from hvgui.requests.core.powershell import quoted, quoted_list
@@ -52,7 +53,8 @@ def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[st
 @NEEDS.register(ImportVm, CloneVm)
 def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[Guard]:
     if (incoming := scripted_import(request, cluster)) is not None:
-        yield from (Guard(line, is_early=True) for line in _destination_guards(request, cluster, incoming))
+        for guard in _destination_guards(request, cluster, incoming):
+            yield guard._replace(is_early=True) if isinstance(guard, Guard) else Guard(guard, is_early=True)
 
 
 def _disk_on_same_share(cluster: Cluster, folder: str) -> str:
@@ -64,7 +66,7 @@ def _disk_on_same_share(cluster: Cluster, folder: str) -> str:
     return next((disk.path for disk in disks if is_on_share(disk.path)), "")
 
 
-def _destination_guards(request: ImportVm | CloneVm, cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+def _destination_guards(request: ImportVm | CloneVm, cluster: Cluster, incoming: IncomingVm) -> Iterator[Guard | str]:
     vm = incoming.vm
     node = quoted(node_name(cluster, vm.owner))
     yield f"Assert-NoPlannedVM {node} {quoted(vm.name)}"
@@ -77,7 +79,8 @@ def _destination_guards(request: ImportVm | CloneVm, cluster: Cluster, incoming:
         unused.insert(0, "$ExportFolder")
     if unused:
         in_place = "" if incoming.copies_files else " -InPlace"
-        yield f"Assert-NoVMUses {node} {', '.join(unused)}{in_place}"
+        obstacles = stopped_role_obstacles(cluster, "the files of the export") if in_place else ()
+        yield Guard(f"Assert-NoVMUses {node} {', '.join(unused)}{in_place}", obstacles)
     for folder in folders:
         yield f"Assert-EmptyFolder {node} {quoted(folder)}"
     if disk := _disk_on_same_share(cluster, home_folder(cluster, vm)):

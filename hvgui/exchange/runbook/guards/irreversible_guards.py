@@ -23,6 +23,7 @@ from hvgui.cluster.values.units import MIB
 from hvgui.exchange.runbook.core.cmdlet_registry import CmdletRegistry, WrittenLines
 from hvgui.exchange.runbook.core.guard import Declared, Guard, Obstacle
 from hvgui.exchange.runbook.guards import common_guards
+from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
 from hvgui.exchange.runbook.guards.space_guards import SAVES, STARTS, startup_bytes_after
 from hvgui.exchange.runbook.guards.vm_guards import state_is, vm_into_variable
 from hvgui.requests.core.powershell import get_drive, is_2012, quoted, quoted_list, where_name_is
@@ -168,8 +169,9 @@ def _volume_of(commands: WrittenLines) -> Volume:
 
 
 @NO_WAY_BACK.register("Remove-ClusterSharedVolume")
-def _volume_is_unused(commands: WrittenLines) -> Iterator[str]:
-    yield f"Assert-NoVMOnVolume {quoted(_volume_of(commands).path)}"
+def _volume_is_unused(commands: WrittenLines) -> Iterator[Guard]:
+    volume = _volume_of(commands)
+    yield Guard(f"Assert-NoVMOnVolume {quoted(volume.path)}", stopped_role_obstacles(commands.cluster, volume.name))
 
 
 @NO_WAY_BACK.register("Stop-ClusterResource", "Suspend-ClusterResource")

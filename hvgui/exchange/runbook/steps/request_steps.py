@@ -39,6 +39,7 @@ from hvgui.exchange.runbook.guards.drift_guards import drift_guards
 from hvgui.exchange.runbook.guards.failure_leftovers import leaves_vms_stopped, left_behind_by
 from hvgui.exchange.runbook.guards.irreversible_guards import guards_of
 from hvgui.exchange.runbook.guards.partner_guards import GUEST_MINUTES, with_partners_of_lab
+from hvgui.exchange.runbook.guards.role_guards import possible_guards
 from hvgui.exchange.runbook.guards.space_guards import space_guards
 from hvgui.exchange.runbook.steps.folder_parameters import with_folder_parameters
 from hvgui.exchange.runbook.steps.manual_cluster_commands import NEEDS_OTHER_WINDOW, in_other_window
@@ -196,7 +197,7 @@ def guards_before(
     if run is None:
         run = unattended_commands(_commands(request, cluster, None, is_placed=is_placed))
     commands = WrittenLines(request, cluster, run)
-    return (
+    guards = (
         *_states_before(request, cluster, is_placed=is_placed),
         *request_guards.preconditions(request, cluster),
         *child_disk_guards(request, cluster),
@@ -207,6 +208,7 @@ def guards_before(
         *ADDRESS_GUARDS.of(commands),
         *space_guards(commands),
     )
+    return possible_guards(request, cluster, guards)
 
 
 def _step_of(

@@ -13,6 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of,
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
+from hvgui.cluster.rules.vms.roles import has_stopped_role
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.assumed_marker import marked
@@ -55,6 +56,8 @@ def vm_state(vm: VirtualMachine) -> str:
         return tr(TEMPLATE if vm.is_template else "Failed")
     if vm.is_replica:
         return tr("Replica")
+    if has_stopped_role(vm):
+        return tr("Role stopped")
     return tr("Pending") if is_pending(vm) else tr(VM_STATES[vm.state])
 
 

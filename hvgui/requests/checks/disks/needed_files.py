@@ -80,8 +80,8 @@ def written_parent_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Pr
 
 
 def is_off(vm: VirtualMachine) -> bool:
-    """Return whether a start would boot a VM, rather than resume it."""
-    return vm.state in (VmState.OFF, VmState.CRITICAL)
+    """Return whether a start would boot a VM, rather than resume it. A stopped role doesn't tell."""
+    return vm.state in (VmState.OFF, VmState.CRITICAL) or vm.is_unlisted
 
 
 def ruined_disk_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

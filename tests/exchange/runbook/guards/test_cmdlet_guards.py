@@ -60,7 +60,7 @@ _REASONS = {
     "Only Start-StorageMaintenance runs it, which has a guard.": "Enable-StorageMaintenanceMode",
     "It only changes a VM that its step has just created.": "Enable-VMTPM Set-VMKeyProtector",
     "It only changes the planned VM of the script's own import.": "Remove-VMFibreChannelHba",
-    "It saves a VM of 2008 R2, whose memory file is always reserved.": "Stop-ClusterGroup",
+    "It only ends the wait of a VM that hasn't started yet.": "Stop-ClusterGroup",
     "It's only named in advice, or in an instruction for a person.": """
         Add-ClusterDisk Add-PartitionAccessPath Add-VMHostAssignableDevice Add-WindowsFeature Disable-CauClusterRole
         Disable-NetAdapter Enable-NetAdapter Enable-VMMigration Format-Volume Initialize-Disk Install-WindowsFeature

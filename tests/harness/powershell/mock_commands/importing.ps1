@@ -15,7 +15,7 @@ function Get-Incompatibility($Planned) {
 
 function Get-SettingData($Node, [string] $Class) {
     if ($Real.quirks.noSettingData) { return }
-    foreach ($one in $Real.vms.Where({ $_.ComputerName -eq $Node.Name })) {
+    foreach ($one in $Real.vms.Where({ $_.ComputerName -eq $Node.Name -and -not $_.isUnlisted })) {
         $systems = @(@{ Id = $one.Id; Name = $one.Name; type = 'System'; drives = @(Get-DiskViews $one) })
         $systems += $one.checkpoints.ForEach({ @{ Id = "$($one.Id)-$($_.Id)"; Name = $_.Name; type = 'Snapshot'; drives = @(Get-HeldDrives $_) } })
         foreach ($system in $systems) {

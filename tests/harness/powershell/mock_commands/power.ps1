@@ -1,6 +1,7 @@
 # Mocks that start and stop VMs, with their automatic checkpoints and virtual TPMs. See ../mock_cluster.ps1.
 
 function Start-Machine($Vm, [switch] $ByCluster) {
+    $Vm.isUnlisted = $false
     if ($Vm.State -eq 'Off' -and -not $ByCluster) { Test-Merging $Vm 'started' }
     if ($Vm.State -eq 'Off' -and $Vm.AutomaticCheckpointsEnabled -and -not $Vm.basedOn) {
         Add-Checkpoint $Vm "Automatischer Pruefpunkt - $($Vm.Name)" -IsAutomatic

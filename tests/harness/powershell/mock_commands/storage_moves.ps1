@@ -20,17 +20,16 @@ function Get-RolePaths($Vm) {
 
 function Update-RolePaths([string] $Id) { if ($Real.staleRoles) { $Real.staleRoles.Remove($Id) } }
 
-function Get-ConfigurationResource($Role) {
-    $machine = Get-MachineOfRole $Role
-    if (-not $machine) { return }
-    $paths = @(Get-RolePaths $machine)
+function Get-ConfigurationResource($Role, $Machine) {
+    $paths = @(Get-RolePaths $Machine)
     $volumes = $Real.disks.Values.Where({ $_.isShared }) | Where-Object {
         $root = $_.SharedVolumeInfo[0].FriendlyVolumeName
         $paths.Where({ "$_\".StartsWith("$root\", 'OrdinalIgnoreCase') })
     }
     $type = 'Virtual Machine Configuration'
     @{
-        Name = "Konfiguration von $($Role.Name)"; State = 'Online'; OwnerGroup = $Role; OwnerNode = $Role.OwnerNode; role = $Role
+        Name = "Konfiguration von $($Role.Name)"; State = $(if ($Machine.isUnlisted) { 'Offline' } else { 'Online' })
+        OwnerGroup = $Role; OwnerNode = $Role.OwnerNode; role = $Role; machine = $Machine
         ResourceType = if ($Real.quirks.deserialized) { $type } else { [ResourceType] @{ Name = $type } }
         parameters = @{ VmStoreRootPath = $paths[0]; DependsOnSharedVolumes = @($volumes | ForEach-Object { "$($_.Id)$($Real.quirks.volumeOffset)" }) }
     }
