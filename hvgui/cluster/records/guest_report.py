@@ -66,6 +66,8 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     demand_bound_bytes: int | None = None
     """The most that the guest can have demanded, if its history only gives an upper bound for its peak."""
     role: RoleReport = RoleReport()
+    has_tpm: bool = False
+    """Whether a virtual TPM was read, even if its guardians weren't."""
 
 
 NOTHING_REPORTED = GuestReport()

@@ -51,6 +51,8 @@ class RealStepKind(enum.Enum):
     NOTES = "notes"
     PRIORITY = "priority"
     REMOVE_ADAPTER = "remove adapter"
+    REMOVE_DISK = "remove disk"
+    DELETE_VM = "delete vm"
 
 
 SHUTDOWN_KINDS = (RealStepKind.SHUT_DOWN, RealStepKind.FORCE_SHUT_DOWN)
@@ -138,7 +140,7 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     name: str = ""
     """The name of the new or imported VM."""
     paths: tuple[str, ...] = ()
-    """The paths of the disks that it creates, or the folders for the files that it imports or moves."""
+    """The paths of the disks that it creates or leaves behind, or the folders for what it imports or moves."""
     memory: tuple[MemorySettings, MemorySettings] | None = None
     """Only read by the migration in `legacy_step_goals.py`."""
     settings: str = ""
@@ -151,6 +153,8 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     new_vm: NewVmSettings | None = None
     has_role: bool = False
     """Whether the VM whose files move has a role, which has to know their new places."""
+    removed_role: str = ""
+    """A sentence on the priority, owners and rules of the role that it removes."""
 
     @property
     def is_of_node(self) -> bool:

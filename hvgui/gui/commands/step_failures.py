@@ -14,7 +14,7 @@ from hvgui.real_cluster.steps.outcome.step_list import ExecutedStep
 from hvgui.real_cluster.steps.partners.selected_vms import why_not_start
 from hvgui.real_cluster.steps.unfinished_vms import UnfinishedVm, find_unfinished_vm
 from hvgui.requests.core.request import Request
-from hvgui.requests.failover.high_availability import RefreshRole
+from hvgui.requests.failover.high_availability import MakeHighlyAvailable, RefreshRole
 from hvgui.requests.vms.lifecycle import StartVm
 
 if TYPE_CHECKING:
@@ -82,6 +82,11 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
         return StepFailure(step, unfinished.headline, explanation, rating, unfinished=unfinished, offer=offer)
     if (refresh := _offer_to_refresh(step, bridge)) is not None:
         return StepFailure(step, headline, why_failed, rating, offer=refresh)
+    if (without_role := _find_vm_without_role(step, bridge)) is not None:
+        lost = tr("{vm} wasn't deleted, but has lost its role.", vm=without_role.name)
+        had = "" if step.sent.goal.removed_role in why_failed else step.sent.goal.removed_role
+        explanation = " ".join(filter(None, (had, headline, why_failed)))
+        return StepFailure(step, lost, explanation, rating, offer=_offer_role(step, without_role, bridge))
     vm = _find_stopped_vm(step, bridge)
     if vm is None:
         return StepFailure(step, headline, why_failed, rating)
@@ -116,6 +121,22 @@ def _offer_to_refresh(step: ExecutedStep, bridge: Bridge) -> StepOffer | None:
         return None
     tip = tr("Lets the cluster read where the VM has its files now.")
     return StepOffer(tr("Refresh the role of"), vm.name, tip, (RefreshRole(vm.id),))
+
+
+def _find_vm_without_role(step: ExecutedStep, bridge: Bridge) -> VirtualMachine | None:
+    if not step.sent.goal.removed_role or bridge.is_in_past:
+        return None
+    unclustered = (vm for vm in bridge.cluster.vms.values() if not vm.highly_available)
+    return next((vm for vm in unclustered if vm.guid.lower() == step.sent.goal.vm), None)
+
+
+def _offer_role(step: ExecutedStep, vm: VirtualMachine, bridge: Bridge) -> StepOffer | None:
+    if _has_unended_step(vm, bridge):
+        return None
+    doubt = tr("The new role has the default settings, so set the old ones again.")
+    caution = Remark(Rating.WARNING, f"{doubt} {step.sent.goal.removed_role}", "unfinished-step", vm.name)
+    tip = tr("Makes it highly available again.")
+    return StepOffer(tr("Give the role back to"), vm.name, tip, (MakeHighlyAvailable(vm.id),), caution)
 
 
 def _has_unended_step(vm: VirtualMachine, bridge: Bridge) -> bool:

@@ -31,16 +31,16 @@ _KINDS_OF_FACTS = {
     "processor reserve": (RealStepKind.PROCESSORS,),
     "processor limit": (RealStepKind.PROCESSORS,),
     "nesting": (RealStepKind.PROCESSORS,),
-    "disks": (RealStepKind.ADD_DISK, RealStepKind.EXPAND_DISK),
+    "disks": (RealStepKind.ADD_DISK, RealStepKind.EXPAND_DISK, RealStepKind.REMOVE_DISK),
     "scsi controllers": (RealStepKind.ADD_DISK,),
-    "stored on": (RealStepKind.MOVE_STORAGE, RealStepKind.ADD_DISK),
+    "stored on": (RealStepKind.MOVE_STORAGE, RealStepKind.ADD_DISK, RealStepKind.REMOVE_DISK),
     "adapters": (RealStepKind.ADAPTER, RealStepKind.ADD_ADAPTER, RealStepKind.REMOVE_ADAPTER),
     "switches": (RealStepKind.ADAPTER, RealStepKind.ADD_ADAPTER, RealStepKind.REMOVE_ADAPTER),
     "iso": (RealStepKind.INSERT_ISO, RealStepKind.EJECT_ISO),
     "checkpoints": (RealStepKind.CHECKPOINT, RealStepKind.DELETE_CHECKPOINT),
     "start action": (RealStepKind.START_ACTION,),
     "start delay": (RealStepKind.START_ACTION,),
-    "clustered": (RealStepKind.CONFIGURE_ROLE,),
+    "clustered": (RealStepKind.CONFIGURE_ROLE, RealStepKind.DELETE_VM),
     "priority": (RealStepKind.PRIORITY,),
 }
 """The steps that are meant to change a fact of a VM."""
@@ -174,9 +174,11 @@ class _Authors:
 
     def user_of(self, change: SeenChange) -> str:
         """Return who has sent the step, or an empty string."""
-        if change.change is Change.VM_REMOVED or not change.vm_name:
+        if not change.vm_name:
             return ""
         kinds = (*_KINDS_OF_FACTS.get(change.fact, ()), *_KINDS_OF_ANY_FACT)
+        if change.change is Change.VM_REMOVED:
+            kinds = (RealStepKind.DELETE_VM,)
         steps = (*self._sent.get(change.vm, ()), *self._sent.get(change.vm_name.casefold(), ()))
         fitting = [step for step in steps if step.goal.kind in kinds and self._may_show_at(step, change.time_ms)]
         return max(fitting, key=lambda step: step.time_ms).user if fitting else ""

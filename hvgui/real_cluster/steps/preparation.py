@@ -28,6 +28,7 @@ from hvgui.real_cluster.steps.partners.selected_vms import SelectedVms, why_not_
 from hvgui.real_cluster.steps.readings.boot_watch import GuestTime
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import StartVm
 
 _NAMED_VMS = 3
@@ -161,7 +162,7 @@ def _needs_cluster(requests: Sequence[Request]) -> bool:
 
 def _needs_settings(request: Request) -> bool:
     """Starts and migrations overwrite no setting, and may be urgent."""
-    return is_sent_in_turn(request) and not isinstance(request, StartVm)
+    return (is_sent_in_turn(request) and not isinstance(request, StartVm)) or isinstance(request, DeleteVm)
 
 
 def _was_missed(vm: VirtualMachine, cluster: Cluster) -> bool:

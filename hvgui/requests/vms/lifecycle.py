@@ -58,7 +58,6 @@ from hvgui.requests.checks.vms.vm_feature_warnings import (
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import ROOM_FOR_VMS, STATES, Facts, Needs
 from hvgui.requests.core.powershell import (
-    comment,
     get_vm,
     get_vm_resource,
     is_2012,
@@ -309,7 +308,7 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
         if vm is not None and _waits_to_start(cluster, vm):
             return steps(
                 on_role(cluster, self.vm, "Stop-ClusterGroup"),
-                comment("That has taken its configuration offline too, without which no node lists the VM."),
+                # That takes its configuration offline too, without which no node lists the VM.
                 f"{get_vm_resource(cluster, self.vm, 'Virtual Machine Configuration')} | Start-ClusterResource",
             )
         return super().statements(cluster)

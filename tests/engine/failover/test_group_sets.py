@@ -250,7 +250,7 @@ def in_turn(delay_seconds: float) -> Lab:
 
 def test_queued_vm_can_be_turned_off() -> None:
     lab = in_turn(80_000.0)
-    stop, _, list_again = TurnOffVm(APP).statements(lab.world.cluster).splitlines()
+    stop, list_again = TurnOffVm(APP).statements(lab.world.cluster).splitlines()
     assert "Stop-ClusterGroup" in stop
     assert list_again.endswith("'Virtual Machine Configuration' } | Start-ClusterResource")
     lab.ask(TurnOffVm(APP))

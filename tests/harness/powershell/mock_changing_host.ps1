@@ -273,6 +273,12 @@ filter Add-VMHardDiskDrive($Path, $ControllerType, $ControllerNumber, $Controlle
     $slot = @{ ControllerType = $ControllerType; ControllerNumber = $ControllerNumber; ControllerLocation = $ControllerLocation }
     Edit-VM Add-VMHardDiskDrive $_ { $one.HardDrives += Get-VHD $Path (Get-OwnEntry).ComputerName | Add-Member $slot -PassThru }
 }
+filter Remove-VMHardDiskDrive {
+    $path = $_.Path
+    $owner = Get-VM | Where-Object { $_.HardDrives.Path -contains $path }
+    Edit-VM Remove-VMHardDiskDrive $owner { $one.HardDrives = @($one.HardDrives | Where-Object { $_.Path -ne $path }) }
+}
+function Get-VMSecurity($VM) { @{ TpmEnabled = [bool] $VM.TpmEnabled } }
 function Resize-VHD($Path, [long] $SizeBytes, $ComputerName) {
     if (Test-Condition rounds-disks) { $SizeBytes += 32MB }
     Edit-Host Resize-VHD $Path {
@@ -322,7 +328,8 @@ filter Set-VM($VM, [switch] $StaticMemory, $ProcessorCount, $AutomaticStartActio
         }
     }
 }
-function Remove-VM($VM, [switch] $Force) {
+filter Remove-VM($VM, [switch] $Force) {
+    if (-not $VM) { $VM = $_ }
     if ((Get-Fresh $VM).State -eq 'Running') { throw 'It is running.' }
     Edit-VM Remove-VM $VM {
         $state.vms = @($state.vms | Where-Object { $_.Id -ne $VM.Id })

@@ -16,7 +16,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
-from hvgui.requests.storage.disks import AddDisks, NewDisk
+from hvgui.requests.storage.disks import AddDisks, NewDisk, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
@@ -125,6 +125,12 @@ CASES = {
         lambda vm, old: vm.adapters == old.adapters[1:],
         (_off, lambda vm: AddAdapter(vm.id, vlan=30)),
     ),
+    Kind.REMOVE_DISK: RowCase(
+        lambda vm: RemoveDisk(vm.id, vm.disks[-1].slot),
+        "Remove-VMHardDiskDrive",
+        lambda vm, old: vm.disks == old.disks[:-1],
+        (_new_disk,),
+    ),
     Kind.CHECKPOINT: RowCase(lambda vm: TakeSnapshot(vm.id, "New"), "Checkpoint-VM", lambda vm, _: bool(vm.snapshots)),
     Kind.DELETE_CHECKPOINT: RowCase(
         lambda vm: DeleteSnapshot(vm.id, vm.snapshots[1].id),
@@ -214,7 +220,7 @@ VARIANTS = {
 }
 """Further requests of a row that have other commands, guards or facts than its case."""
 LOSING = (Kind.DELETE_CHECKPOINT, Kind.REVERT, Kind.APPLY_CHECKPOINT, Kind.TURN_OFF, Kind.RESET, Kind.FORCE_SHUT_DOWN)
-LOSING += (Kind.REMOVE_ADAPTER,)
+LOSING += (Kind.REMOVE_ADAPTER, Kind.REMOVE_DISK)
 
 
 def vm_with(guid: str, cluster: Cluster) -> VirtualMachine:

@@ -25,8 +25,9 @@ from hvgui.requests.core.request_in_lab import RequestInLab
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
-from hvgui.requests.vms.create_and_delete import NewVm
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import ImportVm
+from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.program import WHY_NOT
@@ -65,6 +66,7 @@ _CASES = CASES | {
     Kind.RESUME: _case(lambda _: ResumeNode(0, failback=True), lambda _: DrainNode(0)),
     Kind.IMPORT: _case(_import),
     Kind.NEW_VM: _case(lambda vm: NewVm("NEW01", str(uuid.UUID(int=8)), vm.owner, 2 * GIB, generation=2, volume=0)),
+    Kind.DELETE_VM: _case(lambda vm: DeleteVm(vm.id), lambda vm: TurnOffVm(vm.id)),
     Kind.MOVE_STORAGE: _case(lambda vm: MoveStorage(vm.id, 1)),
 }
 _CAN_RUIN_OTHERS = (Kind.EXPAND_DISK, Kind.DELETE_CHECKPOINT, Kind.REVERT, Kind.APPLY_CHECKPOINT)

@@ -33,6 +33,7 @@ def guest_report_of(vm: VirtualMachine, listed: PsObject) -> GuestReport:
         are_vlans_read=entry.has("NetworkAdapters") and has_every_vlan,
         trunk_vlans=_vlan_ranges(adapters, "TrunkVlanIds"),
         private_vlans=_vlan_ranges(adapters, "PrivateVlanIds"),
+        has_tpm=bool(entry.flag("TpmEnabled")),
     )
     if not vm.is_running:
         return report

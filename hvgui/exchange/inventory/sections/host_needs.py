@@ -110,7 +110,7 @@ def host_needs_table(vm: VirtualMachine) -> dict[str, Value]:
     folders |= {folder.use: folder.path for folder in vm.folders}
     return {
         **{name: folders.get(use, "") for use, name in FOLDER_PROPERTIES.items()},
-        "TpmEnabled": bool(vm.tpm_guardians),
+        "TpmEnabled": bool(vm.tpm_guardians) or vm.reported.has_tpm,
         "TpmGuardians": [
             {"EncryptionCertificate": guardian.encryption, "SigningCertificate": guardian.signing}
             for guardian in vm.tpm_guardians

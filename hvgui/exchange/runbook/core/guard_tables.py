@@ -8,6 +8,7 @@ from hvgui.exchange.runbook.core.request_registry import RequestRegistry
 _MODULES = (
     "backup_guards",
     "vm_guards",
+    "removal_guards",
     "file_guards",
     "memory_guards",
     "name_guards",

@@ -10,7 +10,7 @@ from hvgui.shipped import shipped_folder
 _FOR_ALL_RELEASES = ("functions.ps1", "progress.ps1", "preflight.ps1", "partners.ps1")
 _SINCE_2012 = (
     *("since-2012.ps1", "add-disk.ps1", "files.ps1", "file-users.ps1", "space.ps1", "automatic-checkpoints.ps1"),
-    *("pool.ps1", "importing.ps1", "addresses.ps1", "storage-moves.ps1"),
+    *("pool.ps1", "importing.ps1", "addresses.ps1", "storage-moves.ps1", "removing.ps1"),
 )
 _FOR_HOSTS = "host.ps1"
 _FOR_DESKTOPS = "desktop.ps1"

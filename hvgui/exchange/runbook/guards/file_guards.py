@@ -36,7 +36,10 @@ def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: Vi
     if disk is None or disk.kind is DiskKind.PHYSICAL:
         return
     drive = f"-Drive ({get_drive('$vm', disk.slot)}{ONE})"
-    if disk.path and disk.lun is None:
+    if isinstance(request, RemoveDisk) and not request.delete_file and own_chain_obstacles(vm, [disk]):
+        # Removing such a disk is what mends the VM, and its file can't be opened to follow the chain.
+        yield value_is(f"The file of {disk.name}", f"({get_drive('$vm', disk.slot)}{ONE}).Path", real_path(vm, disk))
+    elif disk.path and disk.lun is None:
         yield f"Assert-Files $vm {quoted(merged_file(vm, disk).path)} {drive}"
     if isinstance(request, ExpandDisk):
         yield "Assert-NoCheckpoint $vm"
@@ -61,6 +64,8 @@ def _merged_files(vm: VirtualMachine) -> list[VirtualDisk]:
 
 @VM_NEEDS.register(DeleteVm)
 def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[Declared]:
+    if not request.may_merge(vm):
+        return
     if not request.delete_files:
         yield from _merged_files_are_its_own(request, cluster, vm)
         return

@@ -48,7 +48,7 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
-from hvgui.requests.vms.create_and_delete import NewVm, new_machine
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.import_script import home_folder
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -355,6 +355,8 @@ def _merged_files(commands: WrittenLines) -> Iterator[_OwnGuard]:
     if commands.has("Import-VM"):
         return  # A copy is merged in the space that its deleted export leaves.
     vm = _its_vm(commands)
+    if isinstance(commands.request, DeleteVm) and not commands.request.may_merge(vm):
+        return
     line = "Assert-SpaceToMerge $vm"
     deleted = frozenset(by_id(vm.snapshots))
     if isinstance(commands.request, DeleteSnapshot):

@@ -152,7 +152,9 @@ def _is_not_merging_after_stop(request: Request, cluster: Cluster, vm: VirtualMa
 
 @VM_STATE_NEEDS.register(DeleteVm)
 def _is_not_running(_request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    yield value_is(f"The state of {vm.name}", "$vm.State", ["Off", "Saved", "OffCritical"], "-OneOf")
+    # A saved state is only lost where the rehearsal has said so.
+    states = ["Off", "OffCritical"] if vm.state is VmState.OFF else ["Off", "Saved", "OffCritical"]
+    yield value_is(f"The state of {vm.name}", "$vm.State", states, "-OneOf")
 
 
 @VM_NEEDS.register(DeleteVm, RemoveDisk)
@@ -378,7 +380,9 @@ def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator
     """Yield the guards that a deleted VM, its role and, if requested, its files no longer exist."""
     if vm.highly_available:
         yield count_is(f"roles named {vm.role_name}", f"Get-ClusterGroup | {where_name_is(vm.role_name)}", 0)
-    if is_2012(cluster):
+    if is_2012(cluster) and has_id(cluster, vm):
+        yield f"Assert-VMGone {quoted(vm.name)} {quoted(vm.guid)} -On {quoted(node_name(cluster, vm.owner))}"
+    elif is_2012(cluster):
         others = sum(other.name.casefold() == vm.name.casefold() for other in cluster.vms.values()) - 1
         yield value_is(f"The number of VMs named {vm.name}", f"(Get-VMCount {quoted(vm.name)})", others)
     if isinstance(request, DeleteVm) and request.delete_files:

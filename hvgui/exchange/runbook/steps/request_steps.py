@@ -28,6 +28,7 @@ from hvgui.exchange.runbook.guards import (  # noqa: F401  they register their g
     file_guards,
     memory_guards,
     name_guards,
+    removal_guards,
     request_guards,
     storage_move_guards,
     vm_guards,

@@ -31,8 +31,8 @@ _ABOUT = (
     "until you disconnect."
 )
 _ABOUT_LOSING = (
-    "Delete or apply a checkpoint, revert, turn off, reset, force a shutdown, remove an adapter, "
-    "and start a VM whose disk is a base image."
+    "Delete or apply a checkpoint, revert, turn off, reset, force a shutdown, remove an adapter or a disk, "
+    "delete a VM, and start a VM whose disk is a base image."
 )
 
 

@@ -43,6 +43,7 @@ from hvgui.real_cluster.steps.confirmation.cautions import (
 )
 from hvgui.real_cluster.steps.confirmation.difference.duration import StepDuration, add_durations
 from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
+from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.readings.file_places import format_freed
 from hvgui.requests.checks.vms.partner_checks import warning_of
 from hvgui.requests.core.problems import FORCED_SHUTDOWN, UNSAVED_WORK
@@ -50,15 +51,17 @@ from hvgui.requests.core.request import vm_name
 from hvgui.requests.difference.vm_values import ChangeSubject
 from hvgui.requests.findings.unknowns import not_checked_unless_refused
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.create_and_delete import FILES_STAY
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm
 
-_REPLACED_CODES = (*LOSS_CODES, UNSAVED_WORK, FORCED_SHUTDOWN, "rests-afterwards")
+_REPLACED_CODES = (*LOSS_CODES, UNSAVED_WORK, FORCED_SHUTDOWN, FILES_STAY, "rests-afterwards")
 """A lab's general warnings on a step that loses something. Its headline and its table are more exact."""
 
 
 def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Remark | None = None) -> Brief:
     """Return the answer. Its color is never better than that of the job, or of the cluster afterward."""
-    describe = _describe_changes if proposal.differences or proposal.followers else _describe_work
+    is_change = proposal.differences or proposal.followers or kind_of(proposal.goal).loses_something
+    describe = _describe_changes if is_change else _describe_work
     predicted = describe(proposal, cluster)
     brief = Brief(predicted.sentence, before_a_step(predicted.rating), outcome=predicted.outcome)
     brief = replace(brief, code=predicted.code, subject=predicted.subject)

@@ -10,12 +10,13 @@ from hvgui.exchange.recording.step_records import FactSubject, StepGoal
 from hvgui.real_cluster.steps.readings.vm_facts import setting_values
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import RemoveAdapter, SetAdapter
+from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 
 SeenVms = Mapping[VmId, VirtualMachine]
 """The VMs as a dialog has read them."""
 
-_OfPart = SetAdapter | RemoveAdapter | ExpandDisk
+_OfPart = SetAdapter | RemoveAdapter | ExpandDisk | RemoveDisk
 _OVERWRITTEN_SUBJECTS = (
     FactSubject.MEMORY,
     FactSubject.PROCESSORS,
@@ -43,7 +44,7 @@ def why_stale(requests: Iterable[Request], seen_vms: SeenVms, record: ClusterRec
 
 def _name_displaced_part(request: _OfPart, seen: VirtualMachine, now: VirtualMachine) -> str:
     # A part whose ID or path the dialog didn't have is only known by its place.
-    if not isinstance(request, ExpandDisk):
+    if not isinstance(request, ExpandDisk | RemoveDisk):
         present_ids = [adapter.real_id.casefold() for adapter in now.adapters[request.adapter :][:1]]
         for adapter in seen.adapters[request.adapter :][:1]:
             if adapter.real_id and adapter.real_id.casefold() not in present_ids:

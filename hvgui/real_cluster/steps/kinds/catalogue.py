@@ -6,6 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.recording.step_records import StepGoal
 from hvgui.real_cluster.steps.kinds.copying import CopyStep
 from hvgui.real_cluster.steps.kinds.creating import NewVmStep
+from hvgui.real_cluster.steps.kinds.deleting import DeleteVmStep
 from hvgui.real_cluster.steps.kinds.drain_and_resume import DrainStep, ResumeStep
 from hvgui.real_cluster.steps.kinds.importing import ImportStep
 from hvgui.real_cluster.steps.kinds.kind import KindOfStep
@@ -27,6 +28,7 @@ _KINDS: tuple[KindOfStep[Any], ...] = (
     MoveStorageStep(),
     CancelStorageMoveStep(),
     RefreshRoleStep(),
+    DeleteVmStep(),
     *map(VmStep, ROWS),
 )
 _REQUEST_TYPES = frozenset(kind.request_type for kind in _KINDS)

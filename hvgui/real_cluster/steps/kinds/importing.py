@@ -26,12 +26,7 @@ from hvgui.requests.vms.import_script import REMOVE_PLANNED_VM
 class KindOfNewVmStep[R: Request](KindOfStep[R]):
     """A step that brings a new VM. It's done when that VM has all the settings that the commands give it."""
 
-    usual_way_back = "hvgui doesn't delete VMs. Do that in Failover Cluster Manager or with a runbook."
-
-    def way_back(self, request: R, cluster: Cluster) -> str:
-        if cluster.is_standalone:
-            return "hvgui doesn't delete VMs. Do that in Hyper-V Manager or with a runbook."
-        return super().way_back(request, cluster)
+    usual_way_back = "Once it's off and has no checkpoints, Delete takes it back, but keeps its disk files."
 
     def goal_of_new_vm(self, cluster: Cluster, new: VirtualMachine, *, is_started: bool) -> StepGoal:
         """Return the goal that a reading has this VM."""

@@ -3,14 +3,17 @@
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.protection import ReplicationRole
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, shown, shown_base
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
+from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE
+from hvgui.exchange.runbook.guards.removal_guards import may_be_replicated
 from hvgui.real_cluster.steps.kinds.kind import AS_RUNBOOK, only_as_runbook
 from hvgui.requests.checks.disks.disk_plan import NewDisk
 from hvgui.requests.checks.vms.revert_warnings import backup_base_warnings
@@ -18,11 +21,16 @@ from hvgui.requests.core.entered_values import is_assumed
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
-from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.settings import SetAutomaticActions, SetNotes
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
+NO_FILE_IS_DELETED = Problem(
+    "runbook-only",
+    "hvgui deletes no disk file on a real cluster.",
+    "Keep the files, and delete them yourself afterward.",
+)
 _OWNERS = {
     CheckpointPurpose.BACKUP: ("a backup", "Let the backup program remove it, or use Hyper-V's own tools."),
     CheckpointPurpose.RECOVERY_POINT: ("Hyper-V Replica", "Change the VM's replication instead."),
@@ -109,6 +117,32 @@ def new_disk_limits(request: AddDisks, _cluster: Cluster, _vm: VirtualMachine) -
         yield only_as_runbook("change a replication")
     elif not all(isinstance(disk, NewDisk) and not disk.shared for disk in request.disks):
         yield only_as_runbook("attach existing, shared or pass-through disks")
+
+
+def removed_disk_limits(request: RemoveDisk, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Allow only an ordinary disk to go, without its file."""
+    disk = request.disk(cluster)
+    if request.delete_file:
+        yield NO_FILE_IS_DELETED
+    elif disk is None or disk.kind is DiskKind.PHYSICAL or disk.shared:
+        yield only_as_runbook("remove shared or pass-through disks")
+    elif may_be_replicated(vm, disk):
+        yield only_as_runbook("remove replicated disks")
+    elif not real_path(vm, disk) or source_of(cluster, RecordFact.DISK_LIST, vm).is_guess:
+        yield _unread(f"the file of {disk.name}")
+    else:
+        yield from unmerged_limits(cluster, vm)
+
+
+def unmerged_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield that a VM has checkpoints or their files, or may have."""
+    if shown(vm.snapshots):
+        yield Problem("has-snapshots", f"{vm.name} has checkpoints.", "Delete them first, and wait for their merge.")
+    elif vm.snapshots or vm.has_checkpoint_file:
+        text = f"{vm.name} still uses the file of a checkpoint."
+        yield Problem("has-snapshots", text, "Wait for its merge, or follow Health's advice for it.")
+    elif has_reading_missed(cluster, (Topic.CHECKPOINTS,), vm.owner, vm.id):
+        yield _unread(f"the checkpoints of {vm.name}")
 
 
 def expand_limits(request: ExpandDisk, cluster: Cluster, _vm: VirtualMachine) -> Iterator[Problem]:

@@ -1,17 +1,19 @@
 """The sentences with which a confirmation warns of a step on a VM. What it changes is in `steps/difference`."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, descendants, shown
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
 from hvgui.cluster.values.names import list_names
 from hvgui.real_cluster.steps.kinds.row_limits import applied_checkpoint, deleted_checkpoints
 from hvgui.requests.core.request import Request
 from hvgui.requests.difference.vm_values import format_moment_taken, format_name_and_date
 from hvgui.requests.network.adapters import RemoveAdapter
+from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
 
@@ -29,6 +31,13 @@ def way_back_from_memory(request: SetMemory, _cluster: Cluster, vm: VirtualMachi
     if vm.state.holds_memory and old.dynamic and is_wider:
         return f"There is no way back while {vm.name} runs: its minimum can only fall, and its maximum only rise."
     return ""
+
+
+def way_back_from_new_disk(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return that checkpoints are in the way of removing the disk again, or an empty text."""
+    if not vm.snapshots:
+        return ""
+    return f"There is no Undo. Remove disk only takes it back once all checkpoints of {vm.name} have been deleted."
 
 
 # What is lost
@@ -108,6 +117,23 @@ def loss_by_removed_adapter(request: RemoveAdapter, cluster: Cluster, vm: Virtua
     if vm.is_running:
         return f"This cuts off the clients that reach {vm.name} through its adapter on {switch}. {for_good}"
     return f"After its next start, no client reaches {vm.name} through its adapter on {switch}. {for_good}"
+
+
+def loss_by_removed_disk(request: RemoveDisk, cluster: Cluster, vm: VirtualMachine) -> str:
+    """Name the disk, and its file that stays. The request's own check warns of what that means to the guest."""
+    disk = request.disk(cluster)
+    if disk is None:
+        return ""
+    return f"{vm.name} loses the disk {disk.name}. {describe_kept_files((real_path(vm, disk),))}"
+
+
+def describe_kept_files(paths: Sequence[str]) -> str:
+    """Return the sentence that names every disk file that a step leaves behind."""
+    if not paths:
+        return ""
+    if len(paths) == 1:
+        return f"The file {paths[0]} stays, and still takes up its space."
+    return f"These files stay, and still take up their space: {list_names(paths, len(paths))}."
 
 
 def warn_of_backup(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:

@@ -9,7 +9,7 @@ from hvgui.real_cluster.steps.kinds.vm_step import StepRow
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
-from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
@@ -87,7 +87,8 @@ ROWS = (
         AddDisks,
         verb="Add disk",
         commands="New-VHD Add-VMHardDiskDrive Undo-NewDisk",
-        way_back="hvgui doesn't remove disks. Do that in Hyper-V Manager or with a runbook.",
+        way_back="You can take it back with Remove disk, which needs its own permission and keeps the file.",
+        other_way_back=row_texts.way_back_from_new_disk,
         settings=(FactSubject.DISK,),
         limits=row_limits.new_disk_limits,
         leftovers="The disk's file may be left over.",
@@ -204,6 +205,17 @@ ROWS = (
         settings=(FactSubject.ADAPTER,),
         limits=row_limits.removed_adapter_limits,
         loss=row_texts.loss_by_removed_adapter,
+    ),
+    StepRow(
+        RealStepKind.REMOVE_DISK,
+        RemoveDisk,
+        verb="Remove disk",
+        commands="Remove-VMHardDiskDrive",
+        way_back="You can attach its file again, in Hyper-V Manager or with a runbook.",
+        settings=(FactSubject.DISK,),
+        leaves_files=True,
+        limits=row_limits.removed_disk_limits,
+        loss=row_texts.loss_by_removed_disk,
     ),
     StepRow(
         RealStepKind.DELETE_CHECKPOINT,

@@ -16,6 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.recording.live_readings import LightReading
@@ -31,6 +32,7 @@ from hvgui.exchange.runbook.core.plan import RunbookStep
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepQuestion, StepTrial
 from hvgui.real_cluster.steps.kinds.row_limits import losing_limits
+from hvgui.real_cluster.steps.kinds.row_texts import describe_kept_files
 from hvgui.real_cluster.steps.kinds.script_commands import count_changes
 from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.readings.vm_facts import (
@@ -83,6 +85,9 @@ class StepRow:
     reverts: bool = False
     """Whether the step gives the VM new disk files on top of a checkpoint."""
 
+    leaves_files: bool = False
+    """Whether the step takes disks away from the VM. Their files stay."""
+
     # Whether and how it's sent
     limits: Callable[[Any, Cluster, VirtualMachine], Iterable[Problem]] | None = None
 
@@ -114,6 +119,7 @@ class VmStep(KindOfVmStep[Any]):
         self.canceled_text = "The VM was turned off instead."  # Nothing else cancels a row's step.
         self.question = row.question
         self.loses_something = row.loss is not None
+        self.script_checks_limits = row.leaves_files
         files = (FactSubject.BASE_CHECKPOINT, FactSubject.WRITTEN_FILE) if row.reverts else ()
         self.settings_topics = topics_to_read((*row.settings, *files))
 
@@ -161,6 +167,9 @@ class VmStep(KindOfVmStep[Any]):
         old_paths = {disk.path for disk in vm.disks}
         new_paths = (disk.path for disk in after.vms[vm.id].disks if disk.path not in old_paths)
         paths = tuple(new_paths) if FactSubject.DISK in self.row.settings else ()
+        if self.row.leaves_files:
+            kept_slots = {disk.slot for disk in after.vms[vm.id].disks}
+            paths = tuple(real_path(vm, disk) for disk in vm.disks if disk.slot not in kept_slots)
         return replace(super().goal(request, before, after), facts=facts, paths=paths)
 
     def _intended_facts(self, vm: VirtualMachine, before: Cluster, after: Cluster) -> Iterator[StepFact]:
@@ -225,6 +234,9 @@ class VmStep(KindOfVmStep[Any]):
 
     def shows_in_settings(self, goal: StepGoal) -> bool:
         return bool(topics_to_read(fact.subject for fact in goal.facts))
+
+    def describe_remainder(self, goal: StepGoal) -> str:
+        return describe_kept_files(goal.paths) if self.row.leaves_files else self.reminder
 
     def describe_long_work(self, goal: StepGoal) -> str:
         if any(fact.subject is FactSubject.CHECKPOINT_FILE for fact in goal.facts):

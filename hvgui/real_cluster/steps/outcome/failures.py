@@ -15,6 +15,7 @@ _PART_SUBJECTS = {
     RealStepKind.EXPAND_DISK: (FactSubject.DISK_SIZE,),
     RealStepKind.ADAPTER: (FactSubject.SWITCH, FactSubject.VLAN),
     RealStepKind.REMOVE_ADAPTER: (FactSubject.ADAPTER,),
+    RealStepKind.REMOVE_DISK: (FactSubject.DISK,),
     RealStepKind.MOVE_STORAGE: (FactSubject.DISK_PLACE, FactSubject.FOLDER_PLACE),
 }
 """The kinds of steps that work on one of several parts of a VM, with the facts that name the part."""
@@ -39,8 +40,10 @@ def _is_fixed(step: ExecutedStep, done_goals: Sequence[StepGoal], update: Update
         is_stopped_again = step.sent.stops_vm and _is_repeated(goal, done_goals)
         is_deleted = seen.vm is None and seen.configured_vm is None
         return is_started or is_stopped_again or is_deleted or _runs_again(step, seen.vm)
+    has_role_again = any(done.kind is RealStepKind.CONFIGURE_ROLE and done.vm == goal.vm for done in done_goals)
     left = None if step.end is None else step.end.left_vm
-    if left is not None and left.was_worked_on and not left.undone:
+    is_finished = left is not None and left.was_worked_on and not left.undone
+    if is_finished or (goal.removed_role and has_role_again):
         return True
     missed_goals = [missed for missed in step.missed_goals if not _is_repeated(missed, done_goals)]
     if step.offers_refresh:

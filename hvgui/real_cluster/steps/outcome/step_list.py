@@ -330,7 +330,7 @@ class ExecutedStep(msgspec.Struct, frozen=True):
             return
         if self.state is RealStepState.DONE:
             yield kind.confirmed_text
-            yield kind.reminder
+            yield kind.describe_remainder(self.sent.goal)
         else:
             yield _describe_cause(self.end)
         if self.end.error and self.state is RealStepState.DONE:

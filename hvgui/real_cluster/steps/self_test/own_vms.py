@@ -121,6 +121,8 @@ class OwnVms:
         self.disc = f"{self.folder}\\empty.iso"
         self.vm_id = ""
         """The ID that New-VM has returned, in lower case."""
+        self.imported_id = ""
+        """That of the imported VM, once Hyper-V has listed it in the folder. The test deletes no other VM by a step."""
         self._has_folder = False
 
     def contains(self, path: str) -> bool:
@@ -134,6 +136,8 @@ class OwnVms:
             return False
         if goal.kind is RealStepKind.IMPORT:
             return goal.name == self.import_name and bool(goal.paths)
+        if goal.kind is RealStepKind.DELETE_VM:
+            return bool(self.imported_id) and goal.vm == self.imported_id
         if goal.kind is RealStepKind.NEW_VM:
             return goal.name == self.new_name and bool(goal.paths)
         if goal.kind is RealStepKind.COPY:

@@ -20,9 +20,9 @@ from hvgui.requests.checks.vms.incoming_vm import ExportFacts
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
-from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
-from hvgui.requests.vms.create_and_delete import NewVm
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
@@ -36,6 +36,8 @@ class Trace(enum.Enum):
     RESTART = "has_restarted"
     NEW_FILES = "has_new_disk_files"
     NEW_ID = "is_another_vm"
+    GONE = "is_deleted"
+    """The step works on the VM that the test has imported, and not on its first one."""
 
 
 class SelfTestStep(NamedTuple):
@@ -111,6 +113,12 @@ def _remove_adapter(vm: VirtualMachine, _own: OwnVms) -> Request:
     return RemoveAdapter(vm.id, len(vm.adapters) - 1)
 
 
+def _remove_disk(vm: VirtualMachine, _own: OwnVms) -> Request:
+    if len(vm.disks) < 2:
+        raise LabError("An earlier step hasn't added a disk.")
+    return RemoveDisk(vm.id, vm.disks[-1].slot)
+
+
 def _move(vm: VirtualMachine, own: OwnVms) -> Request:
     return MoveStorage(vm.id, to=vm.owner, folder=own.moved_folder)
 
@@ -158,6 +166,7 @@ COURSE = (
         lambda vm, own: import_of(vm, own.import_name, own.folder),
         trace=Trace.NEW_ID,
     ),
+    SelfTestStep("Delete", Kind.DELETE_VM, "Deletes that other VM", lambda vm, _: DeleteVm(vm.id), trace=Trace.GONE),
     SelfTestStep("Change memory", Kind.MEMORY, "Turns Dynamic Memory on", _set_memory),
     SelfTestStep(
         "Change processors", Kind.PROCESSORS, "Gives it two", lambda vm, _: replace(processors_of(vm), vcpus=2)
@@ -184,6 +193,8 @@ COURSE = (
     ),
     SelfTestStep("Save", Kind.SAVE, "Saves it", lambda vm, _: SaveVm(vm.id), needs_running=True),
     SelfTestStep("Turn off", Kind.TURN_OFF, "Turns it off", lambda vm, _: TurnOffVm(vm.id), needs_running=True),
+    # While it runs, it has an automatic checkpoint.
+    SelfTestStep("Remove disk", Kind.REMOVE_DISK, "Removes the disk that was added", _remove_disk),
     SelfTestStep(
         "Checkpoint", Kind.CHECKPOINT, "Takes one while it runs", lambda vm, _: TakeSnapshot(vm.id), needs_running=True
     ),

@@ -75,7 +75,8 @@ class StepRunner:
         request = None
         try:
             self._make_ready(step)
-            request = step.request(self._seen.shown, self._own)
+            vm = self._read_imported_vm() if step.trace is Trace.GONE else self._seen.shown
+            request = step.request(vm, self._own)
             proposal = self._host.rehearse(request)
             carried = self._host.carry_out(proposal)
         except LabError as refusal:
@@ -88,6 +89,13 @@ class StepRunner:
         real = self._own.read()
         started_ms = self._host.now_ms() - real.uptime_ms
         return _SeenVm(real, started_ms, self._host.read_vm(self._own.vm_id, real.state.lower()))
+
+    def _read_imported_vm(self) -> VirtualMachine:
+        imported = self._own.read_copy(self._own.import_name)
+        if imported is None:
+            raise LabError("The step before it hasn't imported a VM.")
+        self._own.imported_id = imported.id.lower()
+        return self._host.read_vm(self._own.imported_id, imported.state.lower())
 
     def _make_ready(self, step: SelfTestStep) -> None:
         if step.needs_running and self._seen.real.state.lower() != VmState.RUNNING.value:
@@ -124,6 +132,8 @@ class StepRunner:
         rehearsed = proposal.rehearsed_vm or before.shown
         if step.trace is Trace.NEW_ID:
             comparison = self._compare_copy(rehearsed)
+        elif step.trace is Trace.GONE:
+            comparison = self._compare_deletion()
         else:
             comparison = self._compare_change(step, before, rehearsed)
         result = self._with_script(_result_of(step, comparison), proposal, carried)
@@ -153,6 +163,11 @@ class StepRunner:
             expected_keys.append(step.trace.value)
         differences = compare((*keys, *expected_keys), hyper_v, expected)
         return _Comparison({key: expected[key] for key in expected_keys}, hyper_v, differences or misread)
+
+    def _compare_deletion(self) -> _Comparison:
+        expected: Values = {Trace.GONE.value: True}
+        hyper_v: Values = {Trace.GONE.value: self._own.read_copy(self._own.import_name) is None}
+        return _Comparison(expected, hyper_v, compare(expected, hyper_v, expected))
 
     def _compare_copy(self, rehearsed: VirtualMachine) -> _Comparison:
         own = self._own

@@ -54,6 +54,7 @@ _PHRASES: dict[str, Callable[[Any], str]] = {
     Trace.RESTART.value: _either("the uptime begins anew", "the uptime goes on"),
     Trace.NEW_FILES.value: _either("at the checkpoint", "its changes are still there"),
     Trace.NEW_ID.value: _either("a second VM with another ID", "no second VM"),
+    Trace.GONE.value: _either("the VM is gone", "the VM is still there"),
 }
 
 

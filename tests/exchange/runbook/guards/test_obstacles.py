@@ -12,8 +12,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGaps, UpdateRun
+from hvgui.cluster.records.guest_report import GuestReport, RoleReport
 from hvgui.cluster.records.nodes import DrainState, NodeState
-from hvgui.cluster.records.protection import DiskChain, UnopenedFile, VmProtection
+from hvgui.cluster.records.protection import DiskChain, Replication, ReplicationRole, UnopenedFile, VmProtection
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, VirtualDisk, Volume
@@ -155,6 +156,10 @@ def row(name, request, build, troubles, *expected):
 
 
 # Each obstacle is its code, its subject and the way past it.
+REPLICATES = vm(0, protection=VmProtection(Replication(ReplicationRole.PRIMARY)))
+ROLE_HOLDS_MORE = vm(0, reported=GuestReport(role=RoleReport(other_resources=1)))
+HAS_TPM = vm(0, generation=2, reported=GuestReport(has_tpm=True))
+
 # fmt: off
 TABLE = (
     row("ordinary drain", DRAIN, on_san, ()),
@@ -212,6 +217,10 @@ TABLE = (
 
     row("file is nobody's parent", DELETE, on_san, (off(0),)),
     row("file is a parent", DELETE, on_san, (off(0), CHILD_OF_VM00), ("file-needed", "VM01", REPAIR)),
+    row("ordinary VM is deleted", DeleteVm(0), on_san, (off(0),)),
+    row("deleted VM replicates", DeleteVm(0), on_san, (off(0), REPLICATES), ("replicated", "VM00", REPAIR)),
+    row("role holds a disk", DeleteVm(0), on_san, (off(0), ROLE_HOLDS_MORE), ("role-holds-more", "VM00", REPAIR)),
+    row("deleted VM has a TPM", DeleteVm(0), on_san, (off(0), HAS_TPM), ("lost-tpm", "VM00", CHECK_BOX)),
     row("start ruins a child", StartVm(0), on_san, (off(0), CHILD_OF_VM00), ("ruined-vm", "VM01", WayPast.STATED_LOSS)),
     row("start of the child", StartVm(1), on_san, (off(0), off(1), CHILD_OF_VM00)),
     row("own parent is lost", MOVE_FILES, on_san, (LOST_PARENT,), ("chain-broken", "VM00", REPAIR)),
