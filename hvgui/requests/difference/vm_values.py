@@ -16,6 +16,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.disk_identity import first_file_of, original_path_of
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import GIB, MIB, format_seconds
 from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
@@ -65,7 +66,7 @@ class VmValue(NamedTuple):
 
 def list_vm_values(cluster: Cluster, vm: VirtualMachine) -> Iterator[VmValue]:
     """Yield all that a step or a checkpoint can change of a VM."""
-    yield VmValue(ChangeSubject.STATE, "State", "Failed" if vm.is_failed else capitalized(label(vm.state)))
+    yield VmValue(ChangeSubject.STATE, "State", "Failed" if vm.is_failed else capitalized(vm_state_words(None, vm)))
     yield VmValue(ChangeSubject.NODE, "Node", cluster.nodes[vm.owner].name)
     yield VmValue(ChangeSubject.NAME, "Name", vm.name)
     if vm.highly_available:

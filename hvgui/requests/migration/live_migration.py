@@ -21,6 +21,7 @@ from hvgui.requests.checks.migration.migration_checks import (
     target_parameters,
 )
 from hvgui.requests.checks.migration.move_warnings import live_move_problems, migration_problems
+from hvgui.requests.checks.vms.role_checks import role_move_warnings
 from hvgui.requests.core.guesses import obstacles, unless_guessed
 from hvgui.requests.core.powershell import comment, is_2012, on_role, steps, where_name_is
 from hvgui.requests.core.problems import Problem
@@ -62,6 +63,7 @@ class LiveMigrate(JoinedRequest, frozen=True, tag="live-migrate"):
             *inner_switch_problems(cluster, vm),
             *protected_network_problems(cluster, vm, self.to, is_live=True),
             *concurrency_problems(cluster, vm, self.to, may_queue=self.queue),
+            *role_move_warnings(cluster, vm),
         )
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:

@@ -15,6 +15,7 @@ from hvgui.cluster.rules.effects import (
     starting,
 )
 from hvgui.cluster.rules.vms.partners import Stop
+from hvgui.cluster.rules.vms.roles import role_mates
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
@@ -43,6 +44,7 @@ from hvgui.requests.checks.storage.space_checks import (
 )
 from hvgui.requests.checks.storage.storage_checks import joint_save_problems, save_room_problems, slow_storage_problems
 from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
+from hvgui.requests.checks.vms.role_checks import role_move_warnings, role_start_warnings
 from hvgui.requests.checks.vms.start_checks import start_problems
 from hvgui.requests.checks.vms.vm_feature_warnings import SHUTDOWN_FACTS, resume_warnings, shutdown_warnings
 from hvgui.requests.core.needs import ROOM_FOR_VMS, Needs
@@ -81,6 +83,7 @@ class QuickMigrate(JoinedRequest, frozen=True, tag="quick-migrate"):
             *resume_warnings(cluster, (vm,)),
             *protected_network_problems(cluster, vm, self.to),
             *single_move_problems(cluster, vm, self.to),
+            *role_move_warnings(cluster, vm),
         )
 
     def planned_stops(self, cluster: Cluster) -> Iterable[Stop]:
@@ -145,6 +148,8 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
             *shutdown_warnings(cluster, (vm,)),
             *(stop_merge_warnings(cluster, (vm,)) if vm.is_running else ()),
             *single_move_problems(cluster, vm, self.to),
+            *role_move_warnings(cluster, vm),
+            *(role_start_warnings(cluster, vm) if self.then_start else ()),
         )
         # Moving it there and starting it there may be refused for the same reason.
         return tuple(dict.fromkeys(problems))
@@ -164,7 +169,9 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
 
     def started_from_off(self, cluster: Cluster) -> Iterable[VirtualMachine]:
         vm = self.vm_in(cluster)
-        return (vm,) if vm is not None and self.then_start and is_off(vm) else ()
+        if vm is None or not self.then_start:
+            return ()
+        return filter(is_off, (vm, *role_mates(cluster, vm)))
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
         if self.then_start:

@@ -80,9 +80,12 @@ def test_failed_deletion_offers_the_role_back(admin_of, monkeypatch):
 def test_stopped_role_is_called_so_and_started(admin_of):
     admin = admin_of(with_stopped_role(RECORD, TWO_DISKS.id))
     vm = vm_with(TWO_DISKS.guid, admin.followed.cluster)
-    assert vm_state(vm) == "Role stopped"
+    assert vm_state(vm) == "Stopped with its role"
     admin.right_click(vm_ref(vm.id), "vm.start")
-    assert "this starts the role" in admin.confirmation().answer.text
+    confirmation = admin.confirmation()
+    assert confirmation.answer.brief.sentence.startswith("This starts the stopped role")
+    assert confirmation.table.lines == ["State. Now: Stopped with its role. Afterward: Running."]
+    assert "enough memory" not in confirmation.answer.text
     admin.finish(RealStepKind.START)
     admin.followed.read(5)
     assert len(admin.followed.cluster.vms[vm.id].disks) == 2

@@ -5,8 +5,10 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.exchange.runbook.core.guard import Declared, Guard
 from hvgui.exchange.runbook.core.guard_tables import LEFT_BEHIND, VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.guards.common_guards import count_is, left_if, value_is
+from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
 from hvgui.requests.checks.disks.disk_plan import DiskPlan
 from hvgui.requests.core.powershell import get_drive, get_vm, is_2012, quoted
 from hvgui.requests.core.request import node_name
@@ -50,13 +52,13 @@ def _has_free_slots(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> 
 
 
 @VM_NEEDS.register(AddDisks)
-def _can_use_the_files(request: AddDisks, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+def _can_use_the_files(request: AddDisks, cluster: Cluster, _vm: VirtualMachine) -> Iterator[Declared]:
     commands = request.commands(cluster)
     for disk in commands.scripted_disks:
         yield from _file_guards(commands.plan, disk)
 
 
-def _file_guards(plan: DiskPlan, disk: VirtualDisk) -> Iterator[str]:
+def _file_guards(plan: DiskPlan, disk: VirtualDisk) -> Iterator[Declared]:
     if plan.is_new(disk):
         yield f"Assert-NoDiskFile $vm {quoted(disk.path)}"
         if disk.kind is DiskKind.DIFFERENCING:
@@ -67,13 +69,13 @@ def _file_guards(plan: DiskPlan, disk: VirtualDisk) -> Iterator[str]:
         yield _is_usable(plan, disk.path, "disk")
 
 
-def _is_usable(plan: DiskPlan, path: str, use: str) -> str:
+def _is_usable(plan: DiskPlan, path: str, use: str) -> Guard:
     guard = f"Assert-UsableFile $vm {quoted(path)} -As {quoted(use)}"
     owner = plan.vm.owner
     # On another node, a local path means another file.
     if (owner, path.lower()) in plan.cluster.detached_disks:
-        return f"{guard} -On {quoted(node_name(plan.cluster, owner))}"
-    return guard
+        guard += f" -On {quoted(node_name(plan.cluster, owner))}"
+    return Guard(guard, () if use == "parent disk" else stopped_role_obstacles(plan.cluster, path))
 
 
 @VM_NEEDS.register(AddDisks)

@@ -13,7 +13,12 @@ from hvgui.exchange.runbook.core.guard import Declared, Guard
 from hvgui.exchange.runbook.core.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.core.plan import ONE
 from hvgui.exchange.runbook.guards.common_guards import file_is_gone, value_is
-from hvgui.exchange.runbook.guards.file_obstacles import KEEPING_VERBS, own_chain_obstacles, search_obstacles
+from hvgui.exchange.runbook.guards.file_obstacles import (
+    KEEPING_VERBS,
+    own_chain_obstacles,
+    search_obstacles,
+    stopped_role_obstacles,
+)
 from hvgui.exchange.runbook.guards.vm_guards import merged_file
 from hvgui.requests.core.powershell import (
     HAS_FILE,
@@ -97,7 +102,7 @@ def _disc_exists(request: SetDvdDrive, cluster: Cluster, vm: VirtualMachine) -> 
 
 
 @NEEDS.register(NewVm)
-def _files_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
+def _files_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[Declared]:
     yield from _image_exists(cluster, request.node, request.iso)
     if request.located(cluster).lun is not None:
         return
@@ -107,7 +112,7 @@ def _files_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
             yield from file_is_gone(cluster, request.node, disk.path)
 
 
-def _starting_file_is_usable(request: NewVm, cluster: Cluster) -> Iterator[str]:
+def _starting_file_is_usable(request: NewVm, cluster: Cluster) -> Iterator[Guard]:
     file = request.starting_file(cluster)
     if file is None:
         return
@@ -116,7 +121,9 @@ def _starting_file_is_usable(request: NewVm, cluster: Cluster) -> Iterator[str]:
     # The VM doesn't exist yet, and the guard only asks it for its node.
     guard = f"Assert-UsableFile @{{ ComputerName = {node} }} {quoted(file.path)} -As {quoted(use)}"
     # On another node, a local path means another file.
-    yield guard if file.local_node is None else f"{guard} -On {node}"
+    if file.local_node is not None:
+        guard += f" -On {node}"
+    yield Guard(guard, () if request.image else stopped_role_obstacles(cluster, file.path))
 
 
 def _image_exists(cluster: Cluster, node: NodeId, path: str) -> Iterator[str]:

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.network.switches import switch_named
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.core.guard import Declared
+from hvgui.exchange.runbook.core.guard import Declared, Guard
 from hvgui.exchange.runbook.core.guard_tables import NEEDS, RESULTS
 from hvgui.exchange.runbook.core.plan import constant_assignments
 from hvgui.exchange.runbook.guards import import_guards  # noqa: F401  registers its guards
@@ -32,6 +32,7 @@ from hvgui.exchange.runbook.guards.common_guards import (
     value_is,
     vm_is,
 )
+from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
 from hvgui.exchange.runbook.guards.vm_guards import vm_preconditions
 from hvgui.requests.core.powershell import (
     get,
@@ -117,9 +118,10 @@ def _volume_name_is_free(request: pool.CreateVolume, cluster: Cluster) -> Iterat
 
 
 @NEEDS.register(DeleteDetachedDisk)
-def _is_still_detached(request: DeleteDetachedDisk, cluster: Cluster) -> Iterator[str]:
+def _is_still_detached(request: DeleteDetachedDisk, cluster: Cluster) -> Iterator[Guard]:
     if detached := cluster.detached_disks.get(request.key):
-        yield from files_are_unused(cluster, [detached.disk])
+        obstacles = stopped_role_obstacles(cluster, detached.disk.path)
+        yield from (Guard(line, obstacles) for line in files_are_unused(cluster, [detached.disk]))
 
 
 @NEEDS.register(shared_volumes.MoveLun)

@@ -57,7 +57,7 @@ def vm_state(vm: VirtualMachine) -> str:
     if vm.is_replica:
         return tr("Replica")
     if has_stopped_role(vm):
-        return tr("Role stopped")
+        return tr("Stopped with its role")
     return tr("Pending") if is_pending(vm) else tr(VM_STATES[vm.state])
 
 

@@ -37,13 +37,20 @@ def started_with(cluster: Cluster, vm: VirtualMachine) -> list[VirtualMachine]:
 def role_start_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Warn of what the start of a VM's role does unseen, and name each VM of that role."""
     if vm.is_unlisted:
-        unknown = "It may be saved or off, and its files are as last read."
+        unknown = "Whether the VM is saved or off can't be read, and its files are as last read."
         if not vm.disks and source_of(cluster, RecordFact.DISK_LIST, vm).is_guess:
-            unknown = "It was never read, so its memory isn't known, nor whether another VM builds on its disks."
-        text = f"The role of {vm.name} is stopped, so this starts the role. {unknown}"
-        yield warning(ROLE_STOPPED, text, subject=vm.name)
+            unknown = "Its memory isn't known, nor whether another VM builds on its disks."
+        yield warning(ROLE_STOPPED, f"This starts the stopped role of {vm.name}.", unknown, subject=vm.name)
     mates = role_mates(cluster, vm)
     if mates and starts_through_role(cluster, vm):
         names = list_names([held.name for held in (vm, *mates)], len(mates) + 1)
         text = f"This starts the whole role {vm.role_name}, which holds {names}."
         yield warning("starts-role", text, subject=vm.name)
+
+
+def role_move_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn that a move of a VM's role takes its other VMs along."""
+    if mates := role_mates(cluster, vm):
+        names = list_names([mate.name for mate in mates], len(mates))
+        text = f"The cluster moves the whole role {vm.role_name}, which also holds {names}."
+        yield warning("moves-role", text, f"The forecast only has {vm.name}.", subject=vm.name)

@@ -59,7 +59,7 @@ def _role_is_online(inventory):
 
 
 def test_offline_role_without_its_vm_is_stopped_and_one_with_it_is_not():
-    assert vm_state(vm_in(imported(encoded(without(OFF))))) == "Role stopped"
+    assert vm_state(vm_in(imported(encoded(without(OFF))))) == "Stopped with its role"
     assert vm_state(vm_in(imported(encoded(without())))) == "Off"
 
 

@@ -12,11 +12,14 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.core.guard import WayPast
 from hvgui.exchange.runbook.steps.request_steps import obstacles_of, step_of
 from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.requests.checks.disks.disk_plan import ExistingDisk
 from hvgui.requests.checks.vms.role_checks import ROLE_STOPPED
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
+from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.storage.disks import AddDisks, DeleteDetachedDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.shared_volumes import TakeVolumeOffline
 from hvgui.requests.vms.lifecycle import StartVm
@@ -24,7 +27,7 @@ from hvgui.requests.vms.settings import ChangeTags, RenameVm
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
 from tests.harness.powershell.mock_state import differences
 from tests.harness.real_cluster.stopped_roles import with_child, with_off, with_shared_role, with_stopped_role
-from tests.harness.runbooks.runbook_labs import OFF, RUNS, lab_after, record_of, rehearsed
+from tests.harness.runbooks.runbook_labs import LOOSE, OFF, RUNS, lab_after, record_of, rehearsed
 
 RECORD = with_off(record_of(), RUNS)
 STOPPED = with_stopped_role(RECORD, OFF)
@@ -147,6 +150,20 @@ def test_silent_node_stops_the_move_of_what_may_be_a_base_image(real):
     real.do("$Real.nodes.NODE3.State = 'Down'")
     assert not real.run().commands
     assert "Move-VMStorage" in real.run(Ignore="NODE3", From=1).commands
+
+
+def test_move_of_a_shared_role_names_its_other_vms():
+    problems = LiveMigrate(RUNS, 2).check(Cluster(with_shared_role(record_of(), RUNS, OFF)))
+    assert ["also holds DB01" in problem.message for problem in problems if problem.code == "moves-role"] == [True]
+
+
+@pytest.mark.parametrize(
+    "request_",
+    [DeleteDetachedDisk(RECORD.detached_disks[0].disk.key), AddDisks(RUNS, (ExistingDisk(LOOSE),))],
+    ids=["delete", "attach"],
+)
+def test_runbook_says_beforehand_that_a_stopped_role_will_stop_it(request_):
+    assert "The script stops unless the role DB01 is started" in step_of(request_, Cluster(STOPPED)).warnings[0]
 
 
 def test_saving_for_a_volume_of_2008_r2_leaves_the_configuration_online():
