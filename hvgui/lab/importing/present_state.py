@@ -115,6 +115,7 @@ def _with_measured_memory(record: ClusterRecord, reading: LightReading) -> Clust
 def _without_unlisted_vms(record: ClusterRecord, reading: LightReading) -> ClusterRecord:
     """Close the gap of a full reading that has missed VMs, such as in a failover, once their nodes list them."""
     missed = {vm for part in record.gaps.last_known if part.topic is Topic.VMS for vm in part.vms}
+    missed -= {vm.id for vm in record.vms if vm.is_unlisted and not vm.is_failed}  # Those have caused no gap.
     failed = {vm.id for vm in reading.vms if vm.is_last_known or vm.state in (None, VmState.CRITICAL)}
     if not missed or any(vm.id in missed and vm.guid.lower() in failed for vm in record.vms):
         return record

@@ -27,7 +27,6 @@ from hvgui.exchange.recording.live_readings import (
     VmReading,
     VolumeReading,
 )
-from hvgui.real_cluster.following.last_known_values import is_up
 from hvgui.real_cluster.powershell.guest_watch import GuestWatch
 from hvgui.real_cluster.powershell.known_names import KnownNames, usual_role_names
 from hvgui.real_cluster.powershell.node_boots import NodeBoots
@@ -334,7 +333,8 @@ class Assembler:
     def _listing_nodes(self, nodes: Iterable[NodeReading], roles: Mapping[str, RoleRow]) -> set[str]:
         """Return the nodes whose list of VMs counts. Without its service, Hyper-V lists none, and gives no error."""
         with_online_role = {role.owner_node.casefold() for role in roles.values() if role.state == ROLE_ONLINE}
-        answering = (node.name for node in nodes if node.silence is None and is_up(node))
+        members = (node for node in nodes if node.state in (NodeState.UP, NodeState.PAUSED))
+        answering = (node.name for node in members if node.silence is None)
         return {name for name in answering if self._listings[name] or name.casefold() not in with_online_role}
 
     def _listings_by_vm(self, nodes: Iterable[NodeReading], roles: Mapping[str, RoleRow]) -> dict[str, list[_Listing]]:

@@ -5,12 +5,16 @@ import contextlib
 import pytest
 
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.practice.imperfect import STOPPED_VM, imperfect_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.real_cluster.practice.scripted_activity import ImperfectProgram
 from hvgui.real_cluster.steps.confirmation.accepted_obstacles import UnacceptedObstaclesError
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.vms.lifecycle import StartVm
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.row_cases import vm_with
@@ -45,6 +49,24 @@ def test_poll_tells_a_stopped_role_from_a_vm_that_is_off():
     scripted.simulated.stop_role(STOPPED.id)
     scripted.pass_seconds(10)
     assert [(vm.id, vm.state) for vm in scripted.read().vms if vm.is_unlisted] == [(STOPPED.guid, VmState.OFF)]
+
+
+@pytest.mark.extended
+def test_colleague_stops_a_role_on_the_imperfect_practice_cluster():
+    simulated = SimulatedCluster(imperfect_record())
+    ImperfectProgram(simulated, 1).advance(120)
+    assert [vm.name for vm in simulated.world.cluster.vms.values() if vm.is_unlisted] == [STOPPED_VM]
+
+
+@pytest.mark.extended
+def test_known_vm_of_a_stopped_role_changes_no_verdict(connect):
+    carried = connect(small_record())
+    before = assess(carried.cluster).node_failure
+    carried.simulated.stop_role(STOPPED.id)
+    carried.source.read_fully()
+    carried.read(2)
+    assert vm_with(STOPPED.guid, carried.cluster).is_unlisted
+    assert assess(carried.cluster).node_failure.rating is before.rating is Rating.GOOD
 
 
 @pytest.mark.extended

@@ -65,11 +65,7 @@ class DeleteVmStep(KindOfVmStep[DeleteVm]):
     def result_in(self, seen: GoalInReading) -> StepEvidence:
         if seen.vm is not None:
             return StepEvidence.NOT_REACHED
-        # Without its management service, Hyper-V lists nothing, and gives no error. Only the roles are left then.
-        neighbors = [vm for vm in seen.reading.vms if seen.is_own_node(vm.node) and not vm.is_unlisted]
-        if neighbors and not any(vm.name for vm in neighbors):
-            return StepEvidence.NO_ANSWER
-        return StepEvidence.REACHED
+        return StepEvidence.REACHED if _has_really_answered(seen) else StepEvidence.NO_ANSWER
 
     def is_spoiled_by_failure(self, goal: StepGoal) -> bool:
         return False
@@ -81,6 +77,16 @@ class DeleteVmStep(KindOfVmStep[DeleteVm]):
         if not goal.removed_role:
             return ""
         return f"If the VM has lost its role, Configure role gives it a new one. {goal.removed_role}"
+
+
+def _has_really_answered(seen: GoalInReading) -> bool:
+    """Without its management service, Hyper-V lists nothing, and gives no error. Only the roles are left then."""
+    neighbors = [vm for vm in seen.reading.vms if seen.is_own_node(vm.node) and not vm.is_unlisted]
+    if neighbors:
+        return any(vm.name for vm in neighbors)
+    cluster = seen.configured_cluster
+    others = (vm for vm in cluster.vms.values() if vm.guid.lower() != seen.goal.vm and not vm.highly_available)
+    return not any(seen.is_own_node(cluster.nodes[vm.owner].name) for vm in others)
 
 
 def _kept_files(vm: VirtualMachine) -> tuple[str, ...]:

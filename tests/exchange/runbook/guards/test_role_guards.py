@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import GroupSet, GroupSets
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VmState
 from hvgui.cluster.values.units import GIB
@@ -27,11 +28,12 @@ from hvgui.requests.vms.settings import ChangeTags, RenameVm
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
 from tests.harness.powershell.mock_state import differences
 from tests.harness.real_cluster.stopped_roles import with_child, with_off, with_shared_role, with_stopped_role
-from tests.harness.runbooks.runbook_labs import LOOSE, OFF, RUNS, lab_after, record_of, rehearsed
+from tests.harness.runbooks.runbook_labs import OFF, RUNS, lab_after, record_of, rehearsed
 
 RECORD = with_off(record_of(), RUNS)
 STOPPED = with_stopped_role(RECORD, OFF)
 EXPAND = ExpandDisk(RUNS, RECORD.vms[RUNS].disks[0].slot, 2 * GIB)
+LOOSE_KEY = RECORD.detached_disks[0].disk.key
 STOP_ROLE = "$Real.vms.Where({ $_.Name -eq 'DB01' })[0].isUnlisted = $true"
 ON_ROLE = (
     StartVm(OFF),
@@ -63,6 +65,13 @@ def test_no_step_looks_for_the_vm_of_a_stopped_role(request_):
     assert not blockers(request_.check(cluster))
     step = step_of(request_, cluster)
     assert not re.search(r"Get-VM -", "\n".join((*step.before, *step.run)))
+
+
+def test_start_does_not_look_for_the_stopped_role_of_an_earlier_set():
+    sets = GroupSets((GroupSet("First", (OFF,)), GroupSet("Second", (RUNS,), after=("First",))))
+    step = step_of(StartVm(RUNS), Cluster(replace(STOPPED, group_sets=sets)))
+    assert any("-LastKnown" in line for line in step.before)
+    assert f"Get-VM -Id '{RECORD.vms[OFF].guid}'" not in "\n".join(step.before)
 
 
 @pytest.mark.thorough
@@ -159,7 +168,7 @@ def test_move_of_a_shared_role_names_its_other_vms():
 
 @pytest.mark.parametrize(
     "request_",
-    [DeleteDetachedDisk(RECORD.detached_disks[0].disk.key), AddDisks(RUNS, (ExistingDisk(LOOSE),))],
+    [DeleteDetachedDisk(LOOSE_KEY), AddDisks(RUNS, (ExistingDisk(LOOSE_KEY),))],
     ids=["delete", "attach"],
 )
 def test_runbook_says_beforehand_that_a_stopped_role_will_stop_it(request_):

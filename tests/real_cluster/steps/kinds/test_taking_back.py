@@ -125,6 +125,12 @@ def test_missing_vm_only_counts_as_deleted_if_hyper_v_lists_the_others(neighbor,
     assert DeleteVmStep().evidence(StepGoal(RealStepKind.DELETE_VM, "NODE2", "gone"), reading, RECORD) is evidence
 
 
+@pytest.mark.parametrize(("node", "evidence"), [("NODE2", StepEvidence.REACHED), ("NODE3", StepEvidence.NO_ANSWER)])
+def test_empty_list_only_counts_on_a_node_that_had_no_other_unclustered_vm(node, evidence):
+    reading = LightReading(0, (NodeReading(node),), (), MeasuredLoads.unknown(1, 0))
+    assert DeleteVmStep().evidence(StepGoal(RealStepKind.DELETE_VM, node, "gone"), reading, RECORD) is evidence
+
+
 # The scripts
 
 _VM = "$Real.vms[1]"
