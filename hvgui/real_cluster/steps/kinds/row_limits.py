@@ -41,10 +41,14 @@ def _unread(facts: str) -> Problem:
     return Problem("unread", f"The last reading lacks {facts}.", "Read the settings again.")
 
 
+def _is_replica(vm: VirtualMachine) -> bool:
+    replication = vm.protection.replication
+    return vm.is_replica or (replication is not None and replication.role is not ReplicationRole.PRIMARY)
+
+
 def losing_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Yield why nothing that loses something is done to a VM: a backup or Hyper-V Replica is in charge of it."""
-    replication = vm.protection.replication
-    if vm.is_replica or (replication is not None and replication.role is not ReplicationRole.PRIMARY):
+    if _is_replica(vm):
         yield Problem("replica", f"hvgui doesn't do this to {vm.name}, because it's a replica.", "Use Hyper-V Manager.")
     else:
         yield from backup_limits(cluster, vm)
@@ -126,7 +130,7 @@ def removed_disk_limits(request: RemoveDisk, cluster: Cluster, vm: VirtualMachin
         yield NO_FILE_IS_DELETED
     elif disk is None or disk.kind is DiskKind.PHYSICAL or disk.shared:
         yield only_as_runbook("remove shared or pass-through disks")
-    elif may_be_replicated(vm, disk):
+    elif not _is_replica(vm) and may_be_replicated(vm, disk):  # A replica has a refusal of its own.
         yield only_as_runbook("remove replicated disks")
     elif not real_path(vm, disk) or source_of(cluster, RecordFact.DISK_LIST, vm).is_guess:
         yield _unread(f"the file of {disk.name}")

@@ -177,6 +177,9 @@ def test_permission_only_covers_its_own_vm_and_folder(kind):
     elif kind is RealStepKind.COPY:
         goal = replace(goal, vm="", original="a1", name=own.copy_name)
         foreign = [replace(goal, original="b2"), replace(goal, name="DEV1"), replace(goal, paths=())]
+    elif kind is RealStepKind.DELETE_VM:
+        own.imported_id = "c3"
+        goal, foreign = replace(goal, vm="c3"), [goal, *foreign]
     foreign += [replace(goal, paths=(f"{_FOLDER}{tail}\\new",)) for tail in ("0", "\\..")]
     assert not any(map(own.covers, (goal, *foreign)))
     own.vm_id = "a1"

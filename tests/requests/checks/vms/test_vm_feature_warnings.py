@@ -87,7 +87,7 @@ TABLE: dict[str, dict[str, str]] = {
 
 NO_EQUIPMENT = """
 ComputerName Name Id State EnabledState Uptime CreationTime Generation Notes IsClustered OperationalStatus LastRead
-IsLastKnown HasNoHardDrives ProcessorCount Processor CPUUsage CpuPercent CompatibilityForMigrationEnabled
+IsLastKnown IsUnlisted HasNoHardDrives ProcessorCount Processor CPUUsage CpuPercent CompatibilityForMigrationEnabled
 Memory MemoryStartup MemoryAssigned MemoryDemand MemoryStatus MemoryMinimum MemoryMaximum DynamicMemoryEnabled
 AutomaticStartAction AutomaticStartDelay AutomaticStopAction AutomaticCriticalErrorAction
 AutomaticCriticalErrorActionTimeout CheckpointType Checkpoints ParentSnapshotId LastSuccessfulBackupTime
