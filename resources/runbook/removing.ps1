@@ -19,9 +19,13 @@ function Assert-Unreplicated($VM) {
     throw "The replication mode of $($VM.Name) is '$($VM.ReplicationMode)', not 'None'. Remove its replication first$(Get-OrIgnore $VM.Name)."
 }
 
-function Assert-NothingToMerge($VM) {
+function Assert-NoCheckpointLeft($VM) {
     # Remove-VM would merge them after the VM is gone.
     if (Get-VMSnapshot -VM $VM) { throw "$($VM.Name) has checkpoints. Delete them first." }
+}
+
+function Assert-NothingToMerge($VM) {
+    Assert-NoCheckpointLeft $VM
     Assert-Merged $VM
 }
 

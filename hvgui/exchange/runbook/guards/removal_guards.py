@@ -53,6 +53,13 @@ def _has_nothing_to_merge(request: DeleteVm, cluster: Cluster, vm: VirtualMachin
 
 
 @VM_NEEDS.register(DeleteVm)
+def _has_no_checkpoint(request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
+    """This part of the guard above is also checked before the VM is shut down for the step."""
+    if not request.may_merge(vm):
+        yield Guard("Assert-NoCheckpointLeft $vm")
+
+
+@VM_NEEDS.register(DeleteVm)
 def _is_not_replicated(_request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     obstacle = Obstacle(
         "replicated",

@@ -60,7 +60,7 @@ WHILE_OFF = {
     "target": (MoveVm(RUNS, NODE2), "$Real.nodes.NODE2.State = 'Paused'", "NODE2 is Paused"),
     "space": (MoveStorage(RUNS, VOLUME2), IS_FULL, "Volume2 lacks"),
     "delete parent": (DeleteVm(RUNS, delete_files=True), IS_PARENT, "DB01 uses"),
-    "merge into parent": (DeleteVm(RUNS), f"{IS_PARENT}; {CHECKPOINT}", "DB01 uses"),
+    "merge into parent": (DeleteVm(RUNS), f"{IS_PARENT}; {CHECKPOINT}", "has checkpoints"),
     "remove parent": (RemoveDisk(RUNS, DATA, delete_file=True), IS_PARENT, "DB01 uses"),
     "move parent": (MoveStorage(RUNS, VOLUME1), IS_PARENT, "DB01 uses"),
     "expand parent": (ExpandDisk(RUNS, DATA, 5 * GIB), IS_PARENT, "DB01 uses"),
@@ -78,6 +78,14 @@ def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: MockClu
         run = run_after(real, rehearsal, change, From=start)
         assert (run.code, run.commands) == (1, []), run.said
         assert any(failure in line and reason in line for line in run.said.splitlines()), run.said
+
+
+@pytest.mark.thorough
+def test_checkpoint_that_an_earlier_step_deletes_is_no_reason_against_deleting_its_vm(real: MockCluster) -> None:
+    steps = (DeleteSnapshot(RUNS, 1), ShutDownVm(RUNS), DeleteVm(RUNS))
+    rehearsal = rehearsed(record_of(), *steps, given=(TakeSnapshot(RUNS),))
+    run = run_after(real, rehearsal, "")
+    assert (run.code, "Remove-VM" in run.commands) == (0, True), run.said
 
 
 @pytest.mark.thorough
