@@ -251,7 +251,7 @@ class FullestNode(msgspec.Struct, frozen=True, gc=False):
     node: NodeId
 
 
-class Night(msgspec.Struct, frozen=True):
+class SimulatedNight(msgspec.Struct, frozen=True):
     """One run of a plan, with one seed."""
 
     seed: int
@@ -471,7 +471,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     start_ns: int
     end_ns: int
     """The end of the maintenance window. `night.end_ns` is when the work ends."""
-    night: Night
+    night: SimulatedNight
     """With the lab's own seed, so this is what a rehearsal does."""
     findings: tuple[NightFinding, ...] = ()
     """The worst first."""
@@ -511,7 +511,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def end_range_ns(self) -> tuple[int, int] | None:
         """Return the earliest and the latest end of the runs that complete. None: fewer than two do."""
-        runs: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
+        runs: tuple[SimulatedNight | OtherRun, ...] = (self.night, *self.other_runs)
         ends = [run.end_ns for run in runs if not run.stopped]
         return (min(ends), max(ends)) if len(ends) > 1 else None
 
@@ -532,7 +532,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def runs_that_fit(self) -> int:
         """Return how many runs complete within the window."""
-        runs: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
+        runs: tuple[SimulatedNight | OtherRun, ...] = (self.night, *self.other_runs)
         return sum(not run.stopped and run.end_ns <= self.end_ns for run in runs)
 
     @property

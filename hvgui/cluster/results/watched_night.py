@@ -53,16 +53,25 @@ class NightPlan(msgspec.Struct, frozen=True, kw_only=True, tag="plan"):
 
 
 class TurnPhase(enum.Enum):
-    """How far a node is."""
+    """The states of a node's turn. `real_cluster/following/night/turns.py` has the transitions between them."""
 
     WAITING = enum.auto()
     DRAINING = enum.auto()
+    """The node is paused, and still has clustered VMs that run."""
     UPDATING = enum.auto()
+    """The node is drained, and waits for its first restart."""
+    RESTARTING = enum.auto()
+    """The node has left the cluster, and isn't known to be back."""
     CHECKING = enum.auto()
+    """The node has restarted or needs no restart, and is still paused."""
     RETURNING = enum.auto()
     REPAIRING = enum.auto()
     """The node's VMs are back. On a SAN, this only lasts until the node has been read."""
     DONE = enum.auto()
+
+
+OUT_OF_SERVICE = (TurnPhase.DRAINING, TurnPhase.UPDATING, TurnPhase.RESTARTING, TurnPhase.CHECKING)
+"""The states between the beginning of a node's drain and its resume."""
 
 
 class Turn(msgspec.Struct, frozen=True, omit_defaults=True, tag="turn"):
@@ -102,14 +111,17 @@ class Turn(msgspec.Struct, frozen=True, omit_defaults=True, tag="turn"):
     """Whether something happened while there were no polls, so that it was earlier than its moment says."""
     idle_drains_ms: tuple[int, ...] = ()
     """When earlier drains began, after which the node was resumed without an update or a restart."""
+    left_again_ms: int | None = None
+    """When the node last left the cluster, if it had been back since `left_ms`."""
 
     @property
     def phase(self) -> TurnPhase:
-        """Return how far the node is."""
+        """Return the state of the turn. A recording only keeps the moments, so nothing can contradict them."""
         reached = (
             (self.done_ms, TurnPhase.DONE),
             (self.returned_ms, TurnPhase.REPAIRING),
             (self.resumed_ms, TurnPhase.RETURNING),
+            (self.left_ms if self.back_ms is None else None, TurnPhase.RESTARTING),
             (self.drained_ms and (self.booted_ms or self.waived_ms), TurnPhase.CHECKING),
             (self.drained_ms, TurnPhase.UPDATING),
             (self.began_ms, TurnPhase.DRAINING),
@@ -119,17 +131,24 @@ class Turn(msgspec.Struct, frozen=True, omit_defaults=True, tag="turn"):
     @property
     def is_out(self) -> bool:
         """Return whether the node is paused for its turn, or restarting."""
-        return self.began_ms is not None and self.resumed_ms is None
+        return self.phase in OUT_OF_SERVICE
 
     @property
-    def is_restarting(self) -> bool:
-        """Return whether the node has left the cluster in its turn, and isn't known to be back."""
-        return self.is_out and self.left_ms is not None and self.back_ms is None
+    def last_left_ms(self) -> int | None:
+        """Return when the node left the cluster for its latest restart."""
+        return self.left_again_ms or self.left_ms
+
+    @property
+    def checked_from_ms(self) -> int | None:
+        """Return from when on a reading tells how the node is after its updates. None: it isn't back."""
+        if self.booted_ms is not None:
+            return self.back_ms
+        return self.waived_ms or self.resumed_ms
 
     @property
     def is_in_progress(self) -> bool:
         """Return whether the turn has begun, and isn't done."""
-        return self.began_ms is not None and self.done_ms is None
+        return self.phase not in (TurnPhase.WAITING, TurnPhase.DONE)
 
 
 class VmDowntime(msgspec.Struct, frozen=True, omit_defaults=True, tag="downtime"):

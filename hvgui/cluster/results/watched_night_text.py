@@ -11,6 +11,7 @@ _STATES = {
     TurnPhase.WAITING: "is next",
     TurnPhase.DRAINING: "is being drained",
     TurnPhase.UPDATING: "is drained",
+    TurnPhase.RESTARTING: "is down for its restart",
     TurnPhase.CHECKING: "is being checked",
     TurnPhase.RETURNING: "has been resumed",
     TurnPhase.REPAIRING: "is back",
@@ -30,8 +31,6 @@ def minutes_between(start_ms: int, end_ms: int) -> str:
 
 def state_clause(turn: Turn) -> str:
     """Return `HV02 is drained`. That a node is down doesn't prove that it restarts."""
-    if turn.is_restarting:
-        return f"{turn.node} is down for its restart"
     return f"{turn.node} {_STATES[turn.phase]}"
 
 

@@ -80,6 +80,14 @@ def measured_steps(night: WatchedNight, turn: Turn, now_ms: int) -> list[TimedSt
     return steps
 
 
+def present_step(night: WatchedNight, turn: Turn, now_ms: int) -> TimedStep | None:
+    """Return the step that a node is in. A further restart counts from its own beginning."""
+    step = next((step for step in measured_steps(night, turn, now_ms) if step.is_open), None)
+    if step is not None and step.step is NightStep.RESTART and turn.left_again_ms is not None:
+        return step._replace(start_ms=turn.left_again_ms)
+    return step
+
+
 def late_after_seconds(plan: NightPlan, node: str, step: NightStep | None) -> float:
     """Return from when on a step is late. None stands for the wait until the node is resumed."""
     planned_seconds = 0.0 if step is None else plan.turn_of(node).seconds_of(step)
@@ -97,6 +105,8 @@ def outlook_of(night: WatchedNight, now_ms: int) -> NightOutlook:
         # Turns that colleagues have begun go on side by side.
         start_ms = now_ms if turn.is_in_progress else end_ms + pause_ms
         taken_seconds = {taken.step: taken.seconds for taken in measured_steps(night, turn, now_ms)}
+        if (present := present_step(night, turn, now_ms)) is not None:
+            taken_seconds[present.step] = present.seconds
         steps[turn.node] = []
         for step in _steps_left(turn):
             seconds = paces[step] * night.plan.turn_of(turn.node).seconds_of(step) - taken_seconds.get(step, 0.0)
@@ -109,8 +119,9 @@ def outlook_of(night: WatchedNight, now_ms: int) -> NightOutlook:
 
 def _steps_left(turn: Turn) -> tuple[NightStep, ...]:
     first = {
-        TurnPhase.UPDATING: NightStep.RESTART if turn.is_restarting else NightStep.INSTALL,
-        TurnPhase.CHECKING: NightStep.RESTART if turn.is_restarting else NightStep.MOVE_BACK,
+        TurnPhase.UPDATING: NightStep.INSTALL,
+        TurnPhase.RESTARTING: NightStep.RESTART,
+        TurnPhase.CHECKING: NightStep.MOVE_BACK,
         TurnPhase.RETURNING: NightStep.MOVE_BACK,
         TurnPhase.REPAIRING: NightStep.REPAIR,
     }.get(turn.phase, NightStep.DRAIN)

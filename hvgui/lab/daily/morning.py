@@ -17,8 +17,8 @@ from hvgui.exchange.recording.risk_file import unread_risks_sentence
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.dated_incidents import DatedIncidents, incidents_of_lab, recorded_incidents
 from hvgui.lab.daily.changes import all_changes
-from hvgui.lab.daily.night import in_ms
 from hvgui.lab.daily.patch_night import LastPatchNight, last_patch_night
+from hvgui.lab.daily.report_period import in_ms
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import Progress, check_health
 from hvgui.lab.health.recorded_changes import RecordedChange

@@ -21,10 +21,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
     MaintenanceForecast,
-    Night,
     NightSoFar,
     NodeNight,
     NodeResult,
+    SimulatedNight,
     Stage,
 )
 from hvgui.engine.state.world import World
@@ -64,7 +64,7 @@ class PlanInProgress:
         self.fraction = 0.0
         """The progress of all stages, 0..1."""
         self.is_called_off = False
-        self.estimate: Night | None = None
+        self.estimate: SimulatedNight | None = None
         """The rough night from `first_estimate.py`, if one was calculated."""
         self._planner: Planner | None = None
         self._now_ns = 0
@@ -113,7 +113,7 @@ class PlanInProgress:
             choices=self.choices,
             start_ns=start_ns,
             end_ns=end_ns,
-            night=Night(0, start_ns, so_far.time_ns, "It hasn't been simulated to its end.", nodes),
+            night=SimulatedNight(0, start_ns, so_far.time_ns, "It hasn't been simulated to its end.", nodes),
             stages=(),
         )
 

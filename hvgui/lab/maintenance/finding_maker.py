@@ -7,15 +7,15 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
-    Night,
     NightFinding,
+    SimulatedNight,
     format_minutes,
 )
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.maintenance.candidates import Candidates
 from hvgui.lab.maintenance.watching import (
-    NightWatch,
+    SimulationWatch,
     Spell,
 )
 
@@ -23,7 +23,9 @@ from hvgui.lab.maintenance.watching import (
 class FindingMaker(Candidates):
     """Holds what is known about one night. Each public method of a subclass yields the findings of one kind."""
 
-    def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> None:
+    def __init__(
+        self, choices: MaintenanceChoices, night: SimulatedNight, watch: SimulationWatch, after: Cluster
+    ) -> None:
         super().__init__(watch.before, choices)
         self._night = night
         self._watch = watch

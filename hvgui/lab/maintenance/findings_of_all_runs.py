@@ -18,9 +18,9 @@ from hvgui.cluster.results.maintenance_plan import (
     Alternative,
     FindingKind,
     MaintenanceChoices,
-    Night,
     NightFinding,
     OtherRun,
+    SimulatedNight,
     VmNight,
     format_minutes,
     worst_first,
@@ -56,7 +56,7 @@ def with_runs(
     findings: Iterable[NightFinding],
     cluster: Cluster,
     choices: MaintenanceChoices,
-    night: Night,
+    night: SimulatedNight,
     others: Sequence[OtherRun],
 ) -> tuple[NightFinding, ...]:
     """Return the findings, with those about the window and the other runs calculated anew."""
@@ -79,7 +79,7 @@ def with_runs(
 
 
 def _too_long(
-    calendar: Calendar, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+    calendar: Calendar, choices: MaintenanceChoices, night: SimulatedNight, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Warn if a run ends after the window."""
     start_ns, end_ns = window_of(choices)
@@ -115,7 +115,7 @@ def _too_long(
 
 
 def _find_clock_change(
-    cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+    cluster: Cluster, choices: MaintenanceChoices, night: SimulatedNight, others: Sequence[OtherRun]
 ) -> NightFinding | None:
     """Return the finding that a change of the clocks, if the cluster has one, decides whether the night fits."""
     start_ns, end_ns = window_of(choices)
@@ -147,7 +147,7 @@ def _longer_window(calendar: Calendar, choices: MaintenanceChoices, until_ns: in
 
 
 def _repair_estimate(
-    cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+    cluster: Cluster, choices: MaintenanceChoices, night: SimulatedNight, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Report whether the window has room for a storage repair that takes longer than estimated."""
     spare_seconds = in_seconds(window_of(choices)[1] - max([night.end_ns, *(run.end_ns for run in others)]))
@@ -181,7 +181,7 @@ def _repair_estimate(
 
 
 def _fits_only_if_fast(
-    calendar: Calendar, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+    calendar: Calendar, choices: MaintenanceChoices, night: SimulatedNight, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Warn if the night only fits because a speed that isn't known is assumed to be good."""
     if night.move_range is None:
@@ -197,7 +197,7 @@ def _fits_only_if_fast(
 
 
 def _fits_only_without_pauses(
-    cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+    cluster: Cluster, choices: MaintenanceChoices, night: SimulatedNight, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Warn if the night only fits without the pauses that the last real one had between its steps."""
     last_ns = max([night.end_ns, *(run.end_ns for run in others)])
@@ -217,7 +217,7 @@ def _fits_only_without_pauses(
 
 
 def _in_other_runs(
-    cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+    cluster: Cluster, choices: MaintenanceChoices, night: SimulatedNight, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Warn of stops and interruptions that only the other runs have."""
     runs_suffix = f"of {1 + len(others)} runs"
@@ -245,7 +245,7 @@ def _in_other_runs(
 
 
 def _uninterrupted(
-    cluster: Cluster, night: Night, others: Sequence[OtherRun], *, has_faults: bool
+    cluster: Cluster, night: SimulatedNight, others: Sequence[OtherRun], *, has_faults: bool
 ) -> Iterator[NightFinding]:
     """Yield the findings on the VMs that keep their connections in every run."""
     if night.offline_volumes:

@@ -15,9 +15,9 @@ from hvgui.cluster.results.maintenance_plan import (
     Downtime,
     FindingKind,
     MaintenanceChoices,
-    Night,
     NightFinding,
     NodeResult,
+    SimulatedNight,
     format_minutes,
     format_total_downtime,
 )
@@ -31,7 +31,7 @@ from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
 from hvgui.lab.maintenance.finding_maker import FindingMaker, it_or_them
 from hvgui.lab.maintenance.findings_of_all_runs import clients_text
 from hvgui.lab.maintenance.watching import (
-    NightWatch,
+    SimulationWatch,
     Stop,
     StopCause,
 )
@@ -90,7 +90,9 @@ _ADVICE = {
 class InterruptionFindings(FindingMaker):
     """Reports which VMs are interrupted, and what their clients notice."""
 
-    def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> None:
+    def __init__(
+        self, choices: MaintenanceChoices, night: SimulatedNight, watch: SimulationWatch, after: Cluster
+    ) -> None:
         super().__init__(choices, night, watch, after)
         unfinished = [node_night.node for node_night in night.nodes if node_night.result is not NodeResult.DONE]
         self.threatened = interruptions(after, unfinished, self._protected)

@@ -6,7 +6,7 @@ and the cluster may change until the evening. So it only has the steps of the no
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, NodeNight, StepSpan
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, NodeNight, SimulatedNight, StepSpan
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import window_of
@@ -26,7 +26,7 @@ def is_worth_estimating(world: World, choices: MaintenanceChoices) -> bool:
     return has_restless_memory(world.cluster)
 
 
-def first_estimate(present: World, pause: Pause, *, choices: MaintenanceChoices) -> Night | None:
+def first_estimate(present: World, pause: Pause, *, choices: MaintenanceChoices) -> SimulatedNight | None:
     """Return the night as if it began now, shifted into the window. None: it wouldn't complete if it began now."""
     night = steps_of_night(present, choices, pause)
     if not night.is_completed:

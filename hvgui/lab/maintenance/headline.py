@@ -10,8 +10,8 @@ from hvgui.cluster.results.maintenance_plan import (
     WEAK_DRIVES,
     FindingKind,
     MaintenanceForecast,
-    Night,
     NightFinding,
+    SimulatedNight,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
@@ -76,7 +76,7 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     return sentences
 
 
-def _client_sentences(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> list[str]:
+def _client_sentences(troubles: Sequence[NightFinding], night: SimulatedNight, cluster: Cluster) -> list[str]:
     """Return the sentences on what clients notice. Users ask for that, so they're added even to worse troubles."""
     sentences = []
     noticed: set[VmId] = set()
@@ -108,7 +108,7 @@ _SUMMARY_OF_KIND = {
 }
 
 
-def _downtime_summary(vms: Sequence[VmId], night: Night, cluster: Cluster) -> str:
+def _downtime_summary(vms: Sequence[VmId], night: SimulatedNight, cluster: Cluster) -> str:
     count = len(vms)
     text = f"{vm_names(cluster, vms)} {plural(count, 'has', 'have')} downtime"
     longest = (max(vm.downtimes, key=lambda downtime: downtime.seconds) for vm in night.vms if vm.downtimes)
@@ -119,7 +119,7 @@ def _downtime_summary(vms: Sequence[VmId], night: Night, cluster: Cluster) -> st
     return f"{text} for {format_longest_downtime(long, is_of_several=len(long) > 1)}."
 
 
-def _summary_of_worst(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> str:
+def _summary_of_worst(troubles: Sequence[NightFinding], night: SimulatedNight, cluster: Cluster) -> str:
     """Return one sentence on all troubles of the same kind as the first, which is the worst."""
     kind = troubles[0].kind
     alike = [finding for finding in troubles if finding.kind is kind]

@@ -15,7 +15,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_nights import NOT_COLLECTED, NightStep, PastNight, PastStep
 from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, sentences_of
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, format_minutes
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, SimulatedNight, format_minutes
 from hvgui.cluster.results.night_comparison import ComparedNode, NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.measurements.patch_times import install_time, restart_time
@@ -129,7 +129,7 @@ def _choices(world: World, night: PastNight) -> MaintenanceChoices:
     return filled_in(cluster, world.now_ns, choices)
 
 
-def _compared(night: PastNight, rehearsed: Night | None) -> tuple[ComparedNode, ...]:
+def _compared(night: PastNight, rehearsed: SimulatedNight | None) -> tuple[ComparedNode, ...]:
     if rehearsed is None:
         return tuple(ComparedNode(turn.node, turn.steps, (), turn.unknown) for turn in night.turns)
     nodes = []

@@ -15,11 +15,11 @@ from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
-    Night,
     NightFinding,
     NodeNight,
     NodeResult,
     OtherRun,
+    SimulatedNight,
 )
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.blackout import harm_of_move
@@ -32,7 +32,7 @@ from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
 from hvgui.lab.maintenance.findings import findings_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.side_effects import SideEffectWatch
-from hvgui.lab.maintenance.watching import NightWatch
+from hvgui.lab.maintenance.watching import SimulationWatch
 from hvgui.lab.what_if.trial import Pause
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import node_name
@@ -50,7 +50,7 @@ AFTERMATH_NS = 30 * MINUTE_NS
 class Tried(msgspec.Struct, frozen=True):
     """The result of `try_choices`: a simulated night and its findings."""
 
-    night: Night
+    night: SimulatedNight
     findings: tuple[NightFinding, ...]
 
 
@@ -61,7 +61,7 @@ type Rejection = Callable[[Tried], bool]
 class NightRun(msgspec.Struct, frozen=True):
     """The result of `run_night`: a simulated night, its findings, and the world at the end of maintenance."""
 
-    night: Night
+    night: SimulatedNight
     findings: tuple[NightFinding, ...]
     world: World
 
@@ -143,7 +143,7 @@ def run_night(
     `is_rejected` lack its side effects, which take a quarter of the time.
     """
     world = start.fork(seed)
-    watch = NightWatch(world)
+    watch = SimulationWatch(world)
     refused = begin_night(world, choices, watch)
     side_effects = SideEffectWatch(start, choices, pause)
     stopped = refused or _run_to_end(world, watch, pause, on_step, side_effects)
@@ -156,7 +156,7 @@ def run_night(
         nodes = tuple(NodeNight(node, node_name(start.cluster, node), NodeResult.NOT_REACHED) for node in choices.nodes)
     else:
         nodes = node_nights(ended.cluster, ended.now_ns)
-    night = Night(
+    night = SimulatedNight(
         world.seed,
         start.now_ns,
         ended.now_ns,
@@ -175,7 +175,7 @@ def run_night(
     return NightRun(night, with_runs(findings, watch.before, choices, night, ()), ended)
 
 
-def _move_range(cluster: Cluster, night: Night, watch: NightWatch) -> TimeRange | None:
+def _move_range(cluster: Cluster, night: SimulatedNight, watch: SimulationWatch) -> TimeRange | None:
     """Return the range of the time in which the night waits for VMs to move. Nodes of one batch share theirs."""
     if not cluster.sources.is_recorded:
         return None
@@ -186,17 +186,19 @@ def _move_range(cluster: Cluster, night: Night, watch: NightWatch) -> TimeRange 
     return time_range_of(cluster, awaited, busy_seconds(awaited))
 
 
-def typical_night(start: World, choices: MaintenanceChoices, pause: Pause) -> Night:
+def typical_night(start: World, choices: MaintenanceChoices, pause: Pause) -> SimulatedNight:
     """Return only the steps of a night in which every node takes exactly the chosen times, so that no luck is in it."""
     return steps_of_night(start, choices, pause, spread=0.0)
 
 
-def steps_of_night(start: World, choices: MaintenanceChoices, pause: Pause, spread: float = USUAL_SPREAD) -> Night:
+def steps_of_night(
+    start: World, choices: MaintenanceChoices, pause: Pause, spread: float = USUAL_SPREAD
+) -> SimulatedNight:
     """Return a night with only the steps of its nodes."""
     world = start.fork()
-    watch = NightWatch(world, is_thorough=False)
+    watch = SimulationWatch(world, is_thorough=False)
     stopped = begin_night(world, choices, watch, spread) or _run_to_end(world, watch, pause, None)
-    return Night(world.seed, start.now_ns, world.now_ns, stopped, node_nights(world.cluster, world.now_ns))
+    return SimulatedNight(world.seed, start.now_ns, world.now_ns, stopped, node_nights(world.cluster, world.now_ns))
 
 
 def try_choices(
@@ -210,14 +212,14 @@ def try_choices(
 def try_seed(start: World, pause: Pause, *, choices: MaintenanceChoices, seed: int) -> OtherRun:
     """Return the end and the interrupted VMs of the night with another random seed. This is a `Job`."""
     world = _at_its_start(start, choices, pause).fork(seed)
-    watch = NightWatch(world, is_thorough=False)
+    watch = SimulationWatch(world, is_thorough=False)
     stopped = begin_night(world, choices, watch) or _run_to_end(world, watch, pause, None)
     return OtherRun(seed, world.now_ns, stopped, tuple(sorted(watch.interrupted())))
 
 
 def _run_to_end(
     world: World,
-    watch: NightWatch,
+    watch: SimulationWatch,
     pause: Pause,
     on_step: Callable[[World], None] | None,
     side_effects: SideEffectWatch | None = None,
@@ -249,7 +251,7 @@ def _run_to_end(
     return plan.message or "It is canceled."
 
 
-def _await_vms(world: World, watch: NightWatch, pause: Pause) -> None:
+def _await_vms(world: World, watch: SimulationWatch, pause: Pause) -> None:
     """Let time pass until the VMs that are still starting run again, and stalled streams have been counted."""
 
     def is_over() -> bool:
@@ -262,7 +264,7 @@ def _await_vms(world: World, watch: NightWatch, pause: Pause) -> None:
         run.advance_to(world, world.now_ns + AFTERMATH_NS, watch, is_over)
 
 
-def _with_interruptions(node: NodeNight, watch: NightWatch) -> NodeNight:
+def _with_interruptions(node: NodeNight, watch: SimulationWatch) -> NodeNight:
     """Return a node's part of the night, with its number of interrupted VMs and its longest blackout."""
     if not node.steps:
         return node

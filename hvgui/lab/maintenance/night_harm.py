@@ -9,7 +9,14 @@ from hvgui.cluster.results.afterward import THE_CLUSTER
 from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.harm import WILL_FAIL, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.last_partner_answer import LAST_PARTNER
-from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast, Night, NightFinding, Stage, VmNight
+from hvgui.cluster.results.maintenance_plan import (
+    FindingKind,
+    MaintenanceForecast,
+    NightFinding,
+    SimulatedNight,
+    Stage,
+    VmNight,
+)
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import MIGRATION_TIMES, rests_on_stand_in
 from hvgui.cluster.values.units import in_seconds
@@ -45,7 +52,7 @@ def harm_of_plan(forecast: MaintenanceForecast, cluster: Cluster) -> Harm:
     return replace(harm, caveats=(doubt,))
 
 
-def harm_of_night(night: Night, findings: Sequence[NightFinding]) -> Harm:
+def harm_of_night(night: SimulatedNight, findings: Sequence[NightFinding]) -> Harm:
     """Return what a night does to VMs, whether its plan can work, and what else speaks against it."""
     entries = (entry for vm_night in night.vms for entry in _harm_to(vm_night, night.start_ns))
     harm = Harm(asked_ns=night.start_ns).with_vms(entries)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, worst_first
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, SimulatedNight, worst_first
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import PlanError, filled_in, window_of
 from hvgui.lab.maintenance.night import Tried, run_night, steps_of_night, world_at_start
@@ -58,7 +58,7 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
     return Tried(night.night, findings)
 
 
-def steps_of_patch_night(world: World, pause: Pause) -> Night | None:
+def steps_of_patch_night(world: World, pause: Pause) -> SimulatedNight | None:
     """Return only the steps of the night of `patch_night`. Its findings and risks would take three times as long."""
     try:
         start, choices = _usual_start(world, lambda _: pause())

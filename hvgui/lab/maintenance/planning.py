@@ -25,11 +25,11 @@ from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     MaintenanceChoices,
     MaintenanceForecast,
-    Night,
     NightFinding,
     NightSoFar,
     NodeResult,
     OtherRun,
+    SimulatedNight,
     Stage,
     worst_first,
 )
@@ -125,10 +125,10 @@ class Planner:
         self._workers = workers
         self._watch = watch
 
-    def first_estimate(self, state: bytes) -> Night | None:
+    def first_estimate(self, state: bytes) -> SimulatedNight | None:
         """Return a rough night to show early, given the present saved state. See `first_estimate.py`."""
         with closing(self._workers(state, (partial(first_estimate, choices=self._choices),))) as results:
-            night: Night | None = next(results)[1]
+            night: SimulatedNight | None = next(results)[1]
         return night
 
     def state_at_start(self, state: bytes) -> bytes:

@@ -22,9 +22,9 @@ from hvgui.cluster.results.maintenance_plan import (
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
-    Night,
     NightFinding,
     Shortcut,
+    SimulatedNight,
     format_minutes,
 )
 from hvgui.cluster.results.rating import Rating
@@ -169,19 +169,19 @@ def _idea(lever: _Lever, label: str, phrase: str, choices: MaintenanceChoices, *
     return _Idea(frozenset((lever,)), label, phrase, choices, prices)
 
 
-def _seconds_of(night: Night, *steps: NightStep) -> float:
+def _seconds_of(night: SimulatedNight, *steps: NightStep) -> float:
     return sum(node.seconds_of(step) for node in night.nodes for step in steps)
 
 
-def _noticeable_seconds(night: Night) -> float:
+def _noticeable_seconds(night: SimulatedNight) -> float:
     return max(NOTICEABLE_SECONDS, NOTICEABLE_SHARE * night.seconds)
 
 
-def _matters(night: Night, *steps: NightStep) -> bool:
+def _matters(night: SimulatedNight, *steps: NightStep) -> bool:
     return _seconds_of(night, *steps) >= _noticeable_seconds(night)
 
 
-def _not_worth_trying(night: Night) -> Iterator[str]:
+def _not_worth_trying(night: SimulatedNight) -> Iterator[str]:
     """Yield sentences on the steps that are too short for any setting to matter."""
     steps_by_title = {"Moving VMs": (NightStep.DRAIN, NightStep.MOVE_BACK), "Storage repair": (NightStep.REPAIR,)}
     for subject, steps in steps_by_title.items():
@@ -446,5 +446,5 @@ class _Judge:
             yield f"The longest blackout is {blackout_text(after, is_real=self._is_real)}."
 
 
-def _longest_blackout(night: Night) -> float:
+def _longest_blackout(night: SimulatedNight) -> float:
     return max((vm.longest_blackout_seconds for vm in night.vms), default=0.0)

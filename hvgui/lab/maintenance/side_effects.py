@@ -22,7 +22,7 @@ from hvgui.lab.forecasts.answers.job_caveats import caveats_of_job
 from hvgui.lab.forecasts.observed.observer import Observer, Sides
 from hvgui.lab.forecasts.trial.without_job import CourseWithoutJob
 from hvgui.lab.maintenance.choices import requests_of
-from hvgui.lab.maintenance.watching import NightWatch
+from hvgui.lab.maintenance.watching import SimulationWatch
 from hvgui.lab.what_if.trial import Pause
 from hvgui.requests.checks.memory.surplus_warnings import WAITING_SURPLUS
 from hvgui.requests.checks.vms.partner_checks import last_partner_warnings
@@ -74,7 +74,7 @@ class SideEffectWatch:
         """Note the cluster that the night leaves behind. The caller mustn't change it afterward."""
         self._moments.append(((), world))
 
-    def findings(self, watch: NightWatch, others: Sequence[NightFinding]) -> Iterator[NightFinding]:
+    def findings(self, watch: SimulationWatch, others: Sequence[NightFinding]) -> Iterator[NightFinding]:
         """Yield what the `others` of the night's findings don't tell. All are warnings, and none is an interruption."""
         self._judge_kept_moments()
         told = [Remark(other.rating, other.text, other.subject, NO_SUBJECT) for other in others]
@@ -125,7 +125,7 @@ class SideEffectWatch:
         self._pause()
         return False
 
-    def _warnings_of_checks(self, watch: NightWatch) -> Iterator[Remark]:
+    def _warnings_of_checks(self, watch: SimulationWatch) -> Iterator[Remark]:
         """Yield those of the plan's request, and those on the partners that were down together in the night."""
         cluster = self._start.cluster
         plan = self._requests[-1]
@@ -145,7 +145,7 @@ class SideEffectWatch:
         return NightFinding(FindingKind.SIDE_EFFECT, Rating.WARNING, text, nodes=batch, vms=vms, subject=warning.code)
 
 
-def _down_together(watch: NightWatch) -> list[frozenset[VmId]]:
+def _down_together(watch: SimulationWatch) -> list[frozenset[VmId]]:
     """Return the largest sets of VMs that were down at the same time."""
     changes: list[tuple[float, bool, VmId]] = []
     for vm, downtimes in watch.downtimes.items():

@@ -10,10 +10,10 @@ from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FullestNode,
     MaintenanceForecast,
-    Night,
     NodeNight,
     NodeResult,
     OtherRun,
+    SimulatedNight,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
@@ -23,7 +23,7 @@ from hvgui.exchange.reports.maintenance_chart import NightChart, night_chart, vi
 from tests.harness.answers.made_up_night import START_NS, first_run_only, made_up_night, stopped_at, unfinished
 
 LINE = 15
-REFUSED = Night(1, START_NS, START_NS, "It's refused.", (NodeNight(0, "NODE01", NodeResult.NOT_REACHED),))
+REFUSED = SimulatedNight(1, START_NS, START_NS, "It's refused.", (NodeNight(0, "NODE01", NodeResult.NOT_REACHED),))
 NIGHTS = {
     "usual": made_up_night(),
     "one node in ten minutes": first_run_only(made_up_night(1, (0.03, 4, 6, 0, 0.03))),

@@ -10,10 +10,10 @@ from hvgui.cluster.results.maintenance_plan import (
     FullestNode,
     MaintenanceChoices,
     MaintenanceForecast,
-    Night,
     NodeNight,
     NodeResult,
     OtherRun,
+    SimulatedNight,
     Stage,
     StepSpan,
 )
@@ -52,7 +52,7 @@ def made_up_night(
         choices=MaintenanceChoices(nodes=tuple(range(nodes)), install_seconds=720.0, restart_seconds=480.0),
         start_ns=START_NS,
         end_ns=end_ns,
-        night=Night(1, START_NS, now_ns, nodes=tuple(rows), fullest=tuple(fullest)),
+        night=SimulatedNight(1, START_NS, now_ns, nodes=tuple(rows), fullest=tuple(fullest)),
         other_runs=tuple(OtherRun(2 + n, now_ns + (now_ns - START_NS) * (n - 6) // 100) for n in range(19)),
         can_lose=tuple(can_lose),
         stages=tuple(Stage),
@@ -68,7 +68,7 @@ def unfinished(forecast: MaintenanceForecast, done: int) -> MaintenanceForecast:
     """What is drawn while the first run is in progress."""
     rows = forecast.night.nodes
     rest = (NodeNight(row.node, row.name, NodeResult.NOT_REACHED) for row in rows[done:])
-    night = Night(1, START_NS, rows[done - 1].steps[-1].end_ns, "It hasn't ended.", (*rows[:done], *rest))
+    night = SimulatedNight(1, START_NS, rows[done - 1].steps[-1].end_ns, "It hasn't ended.", (*rows[:done], *rest))
     return replace(first_run_only(forecast), night=night, stages=())
 
 

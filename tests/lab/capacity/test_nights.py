@@ -7,7 +7,7 @@ import pytest
 
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode
 from hvgui.cluster.results.capacity import CapacityQuestion
-from hvgui.cluster.results.maintenance_plan import Night
+from hvgui.cluster.results.maintenance_plan import SimulatedNight
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
@@ -58,9 +58,9 @@ def _world(requests: Sequence[Request] = ()) -> World:
 def test_each_night_is_the_whole_night_of_a_world_that_shares_nothing(
     under_way: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    nights: list[Night | None] = []
+    nights: list[SimulatedNight | None] = []
 
-    def noted_night(world: World, pause: Pause) -> Night | None:
+    def noted_night(world: World, pause: Pause) -> SimulatedNight | None:
         nights.append(patch_night.steps_of_patch_night(world, pause))
         return nights[-1]
 

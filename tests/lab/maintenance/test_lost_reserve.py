@@ -5,7 +5,13 @@ from types import SimpleNamespace
 import pytest
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceChoices, Night, NightFinding, VmNight
+from hvgui.cluster.results.maintenance_plan import (
+    FindingKind,
+    MaintenanceChoices,
+    NightFinding,
+    SimulatedNight,
+    VmNight,
+)
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.lab.maintenance.choices import filled_in
@@ -21,7 +27,7 @@ def with_pinned(*nodes: int) -> Cluster:
 def findings_of(before: Cluster, after: Cluster, *, last_node=NODE2, stopped: str = "") -> list[NightFinding]:
     vms = (VmNight(VmId(0), "VM00", NODE1, NODE1), VmNight(VmId(1), "VM01", NODE1, last_node))
     choices = filled_in(before, 0, MaintenanceChoices(moves_back=False))
-    night = Night(1, 0, 1, stopped, vms=vms)
+    night = SimulatedNight(1, 0, 1, stopped, vms=vms)
     return list(PlacementFindings(choices, night, SimpleNamespace(before=before), after).lost_reserve())
 
 

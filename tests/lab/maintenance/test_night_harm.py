@@ -12,8 +12,8 @@ from hvgui.cluster.results.maintenance_plan import (
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
-    Night,
     NightFinding,
+    SimulatedNight,
     Stage,
     VmNight,
 )
@@ -25,14 +25,14 @@ from hvgui.lab.maintenance.night_harm import ASSUMED_TIMES, MORE_RUNS, harm_of_n
 from tests.harness.clusters.changed_clusters import NODE1, cluster_of
 
 WEB, SQL = VmId(0), VmId(1)
-QUIET = Night(1, 0, nanoseconds(600))
+QUIET = SimulatedNight(1, 0, nanoseconds(600))
 
 
 def finding(kind: FindingKind, rating: Rating = Rating.WARNING, **fields) -> NightFinding:
     return NightFinding(kind, rating, "Something happens.", **fields)
 
 
-def night_of_web(**fields) -> Night:
+def night_of_web(**fields) -> SimulatedNight:
     return replace(QUIET, vms=(VmNight(WEB, "WEB", NODE1, NODE1, **fields),))
 
 

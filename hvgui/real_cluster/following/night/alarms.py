@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.maintenance_plan import format_minutes
-from hvgui.cluster.results.watched_night import Alarm, Turn, TurnPhase, VmDowntime, WatchedNight
+from hvgui.cluster.results.watched_night import Alarm, Turn, TurnPhase, VmDowntime
 from hvgui.cluster.results.watched_night_text import clock_time, minutes_between
-from hvgui.cluster.results.watched_night_times import late_after_seconds, measured_steps, outlook_of
+from hvgui.cluster.results.watched_night_times import late_after_seconds, outlook_of, present_step
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.real_cluster.following.night.conditions import checked_from_ms
 from hvgui.real_cluster.following.night.look import NightLook
 
 _DOWN_MS = 30_000
@@ -22,21 +22,32 @@ _ACTIVITIES = {
 }
 
 
-def why_late(night: WatchedNight, turn: Turn, now_ms: int) -> str:
+def why_late(look: NightLook, turn: Turn) -> str:
     """Return a sentence if the present step of a node takes much longer than planned, or an empty string."""
     if not turn.is_in_progress:
         return ""
-    step = next((step for step in measured_steps(night, turn, now_ms) if step.is_open), None)
-    if step is not None and step.seconds > late_after_seconds(night.plan, turn.node, step.step):
-        planned = format_minutes(round(night.plan.turn_of(turn.node).seconds_of(step.step)))
-        taken = minutes_between(step.start_ms, now_ms)
-        return f"{turn.node} {_ACTIVITIES[step.step]} for {taken}, and the plan has {planned} for that."
-    since_ms = checked_from_ms(turn)
-    is_waiting = step is None and turn.phase is TurnPhase.CHECKING
-    late_ms = 1000 * late_after_seconds(night.plan, turn.node, None)
-    if is_waiting and since_ms is not None and now_ms - since_ms > late_ms:
-        return f"{turn.node} has been waiting to be resumed for {minutes_between(since_ms, now_ms)}."
-    return ""
+    plan = look.night.plan
+    step = present_step(look.night, turn, look.now_ms)
+    if step is None:
+        return _why_waiting_too_long(look, turn)
+    if step.seconds <= late_after_seconds(plan, turn.node, step.step):
+        return ""
+    planned = format_minutes(round(plan.turn_of(turn.node).seconds_of(step.step)))
+    taken = minutes_between(step.start_ms, look.now_ms)
+    return f"{turn.node} {_ACTIVITIES[step.step]} for {taken}, and the plan has {planned} for that."
+
+
+def _why_waiting_too_long(look: NightLook, turn: Turn) -> str:
+    """A node that needs another restart gets the time for its updates again."""
+    since_ms = turn.checked_from_ms
+    if turn.phase is not TurnPhase.CHECKING or since_ms is None:
+        return ""
+    is_pending = look.has_fault(turn.node, BadState.RESTART_PENDING)
+    late_seconds = late_after_seconds(look.night.plan, turn.node, NightStep.INSTALL if is_pending else None)
+    if look.now_ms - since_ms <= 1000 * late_seconds:
+        return ""
+    awaited = "for a restart that is pending" if is_pending else "to be resumed"
+    return f"{turn.node} has been waiting {awaited} for {minutes_between(since_ms, look.now_ms)}."
 
 
 def new_alarms(look: NightLook) -> list[Alarm]:
@@ -49,8 +60,9 @@ def _of_times(look: NightLook) -> Iterator[Alarm]:
     night = look.night
     now_ms = look.now_ms
     for turn in night.turns:
-        if text := why_late(night, turn, now_ms):
-            yield Alarm(now_ms, f"late {turn.node} {turn.phase.name} {turn.left_ms}", f"{turn.node} is late", text)
+        if text := why_late(look, turn):
+            key = f"late {turn.node} {turn.phase.name} {turn.last_left_ms}"
+            yield Alarm(now_ms, key, f"{turn.node} is late", text)
     end_ms = outlook_of(night, now_ms).end_ms
     if end_ms > night.plan.window_end_ms:
         end, window_end = (clock_time(look.moment, time_ms) for time_ms in (end_ms, night.plan.window_end_ms))

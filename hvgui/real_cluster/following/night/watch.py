@@ -25,7 +25,6 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.drained_vms import MAX_GAP_MS, StoredDrain
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.night.alarms import new_alarms
-from hvgui.real_cluster.following.night.conditions import checked_from_ms
 from hvgui.real_cluster.following.night.downtimes import changed_downtimes
 from hvgui.real_cluster.following.night.look import NightLook
 from hvgui.real_cluster.following.night.repair_watch import RepairWatch
@@ -163,7 +162,7 @@ class NightWatch:
     def _ask_for_reading(self, look: NightLook) -> None:
         """Ask at once for a reading that a condition waits for, and now and then while one may change unseen."""
         turns = [turn for turn in look.night.turns if turn.is_in_progress]
-        moments_ms = [look.night.plan.time_ms, self._repair.wanted_ms, *map(checked_from_ms, turns)]
+        moments_ms = [look.night.plan.time_ms, self._repair.wanted_ms, *(turn.checked_from_ms for turn in turns)]
         if look.record.pool.exists:
             moments_ms += [turn.drained_ms for turn in turns]
         wanted_ms = max((time_ms for time_ms in moments_ms if time_ms and time_ms <= look.now_ms), default=0)
@@ -217,7 +216,7 @@ def _last_answer_ms(before: LightReading | None) -> int:
 
 def _needs_only_polls(turn: Turn) -> bool:
     is_installing = turn.phase is TurnPhase.UPDATING and turn.ready_ms is not None
-    return is_installing or turn.phase in (TurnPhase.DRAINING, TurnPhase.RETURNING)
+    return is_installing or turn.phase in (TurnPhase.DRAINING, TurnPhase.RESTARTING, TurnPhase.RETURNING)
 
 
 def _end_of(look: NightLook) -> NightEnd | None:

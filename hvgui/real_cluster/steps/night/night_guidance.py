@@ -7,23 +7,23 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.watched_night import Turn, TurnPhase
 from hvgui.cluster.results.watched_night_text import clock_time, updates_phrase
 from hvgui.real_cluster.following.night.alarms import why_late
-from hvgui.real_cluster.following.night.conditions import (
-    Condition,
-    ConditionState,
+from hvgui.real_cluster.following.night.checklist import (
+    ChecklistItem,
+    ItemState,
     restart_conditions,
     return_conditions,
     unmet_sentences,
 )
 from hvgui.real_cluster.following.night.look import NightLook
-from hvgui.real_cluster.steps.night.night_conditions import drain_conditions, why_repair_is_awaited
+from hvgui.real_cluster.steps.night.drain_checklist import drain_conditions, why_repair_is_awaited
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 
 
-class ConditionList(NamedTuple):
+class Checklist(NamedTuple):
     """The conditions of one step."""
 
     heading: str
-    conditions: list[Condition]
+    conditions: list[ChecklistItem]
 
 
 class OfferedStep(NamedTuple):
@@ -49,8 +49,8 @@ class Guidance(NamedTuple):
     """All that a night in progress shows beside its chart."""
 
     instruction: Instruction
-    of_present: ConditionList | None = None
-    of_next: ConditionList | None = None
+    of_present: Checklist | None = None
+    of_next: Checklist | None = None
     step: OfferedStep | None = None
 
 
@@ -60,7 +60,7 @@ def guidance_of(look: NightLook) -> Guidance:
     of_next = drain = None
     if coming := look.night.coming:
         name = coming[0].node
-        of_next = ConditionList(f"Before {name} is drained", drain_conditions(look, name))
+        of_next = Checklist(f"Before {name} is drained", drain_conditions(look, name))
         if (node := look.node(name)) is not None:
             drain = OfferedStep(name, DrainNode(node.id), _first_obstacle(of_next.conditions))
     if turn is not None and turn.is_out:
@@ -74,13 +74,13 @@ def guidance_of(look: NightLook) -> Guidance:
         guidance = Guidance(Instruction("Wait for the storage repair", why_repair_is_awaited(look)))
     if not look.reading.cluster_answers:
         return _without_connection(guidance)
-    if turn is not None and (late := why_late(look.night, turn, look.now_ms)):
+    if turn is not None and (late := why_late(look, turn)):
         return guidance._replace(instruction=guidance.instruction._replace(reason=late, rating=Rating.WARNING))
     return guidance
 
 
-def _first_obstacle(conditions: list[Condition]) -> str:
-    return next((condition.why_not for condition in conditions if condition.state is ConditionState.AWAITED), "")
+def _first_obstacle(conditions: list[ChecklistItem]) -> str:
+    return next((condition.why_not for condition in conditions if condition.state is ItemState.AWAITED), "")
 
 
 def _resume(look: NightLook, turn: Turn) -> OfferedStep | None:
@@ -99,7 +99,7 @@ def _without_connection(guidance: Guidance) -> Guidance:
     return Guidance(Instruction("The cluster doesn't answer", reason, Rating.WARNING), step=step)
 
 
-def _before_drain(turn: Turn, conditions: list[Condition]) -> Instruction:
+def _before_drain(turn: Turn, conditions: list[ChecklistItem]) -> Instruction:
     if obstacle := _first_obstacle(conditions):
         return Instruction(f"Wait before you drain {turn.node}", obstacle)
     if warnings := unmet_sentences(conditions):
@@ -109,16 +109,18 @@ def _before_drain(turn: Turn, conditions: list[Condition]) -> Instruction:
     return Instruction(f"Drain {turn.node}")
 
 
-def _while_out(look: NightLook, turn: Turn) -> tuple[Instruction, ConditionList]:
+def _while_out(look: NightLook, turn: Turn) -> tuple[Instruction, Checklist]:
     name = turn.node
-    to_restart = ConditionList(f"Before {name} restarts", restart_conditions(look, turn))
+    to_restart = Checklist(f"Before {name} restarts", restart_conditions(look, turn))
     why_not_restart = unmet_sentences(to_restart.conditions)
     if turn.phase is TurnPhase.DRAINING:
         return _while_draining(look, turn, why_not_restart), to_restart
     conditions = return_conditions(look, turn)
-    to_return = ConditionList(f"Before {name} returns", [*_was_ready(look, turn), *conditions])
-    if look.polled(name).state is not NodeState.PAUSED or (turn.is_restarting and not look.answers(name)):
-        since = "" if turn.left_ms is None else f"It left the cluster at {clock_time(look.moment, turn.left_ms)}."
+    to_return = Checklist(f"Before {name} returns", [*_was_ready(look, turn), *conditions])
+    is_restarting = turn.phase is TurnPhase.RESTARTING
+    if look.polled(name).state is not NodeState.PAUSED or (is_restarting and not look.answers(name)):
+        left_ms = turn.last_left_ms
+        since = "" if left_ms is None else f"It left the cluster at {clock_time(look.moment, left_ms)}."
         return Instruction(f"Wait until {name} is back", since), to_return
     is_pending = any(condition.asks_for_restart for condition in conditions)
     if turn.phase is TurnPhase.CHECKING and not is_pending:
@@ -133,14 +135,14 @@ def _for_restart(look: NightLook, turn: Turn, *, is_pending: bool) -> Instructio
     if is_pending:
         sentence = f"Restart {name} again" if turn.restarts else f"Restart {name}"
         return Instruction(sentence, "A restart is pending.", asks_for_restart=True)
-    if turn.is_restarting:
+    if turn.phase is TurnPhase.RESTARTING:
         # It may just have restarted, and its boot is only read a moment later.
         return Instruction(f"{name} is back", f"It isn't known yet whether {name} has restarted.")
     reason = f"It was drained at {clock_time(look.moment, turn.drained_ms or 0)}."
     return Instruction(f"Update and restart {name}", reason, asks_for_restart=True)
 
 
-def _before_resume(turn: Turn, conditions: list[Condition]) -> Instruction:
+def _before_resume(turn: Turn, conditions: list[ChecklistItem]) -> Instruction:
     if obstacle := _first_obstacle(conditions):
         return Instruction(f"Wait before you resume {turn.node}", obstacle)
     if warnings := unmet_sentences(conditions):
@@ -155,10 +157,10 @@ def _while_draining(look: NightLook, turn: Turn, why_not_restart: tuple[str, ...
     return Instruction(f"{turn.node} is paused, but not drained", reason, Rating.WARNING)
 
 
-def _was_ready(look: NightLook, turn: Turn) -> list[Condition]:
+def _was_ready(look: NightLook, turn: Turn) -> list[ChecklistItem]:
     if turn.ready_ms is None:
         return []
-    return [Condition("It was ready to restart", ConditionState.MET, clock_time(look.moment, turn.ready_ms))]
+    return [ChecklistItem("It was ready to restart", ItemState.MET, clock_time(look.moment, turn.ready_ms))]
 
 
 def _after_resume(look: NightLook, turn: Turn) -> Instruction:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.gaps import UpdateRun
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.watched_night import TurnPhase
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.imperfect import imperfect_record
@@ -167,7 +168,7 @@ def test_night_offers_only_safe_steps_and_records_the_truth(tmp_path, seed: int,
     night = cluster.night
     if played.lost_node:
         assert night.end is None
-        assert night.turn_of(played.lost_node).is_restarting
+        assert night.turn_of(played.lost_node).phase is TurnPhase.RESTARTING
     else:
         assert len(night.done) == 4
         assert sorted(len(boots) - 1 for boots in played.boots.values()) == [1, 1, 1, 2]

@@ -20,7 +20,7 @@ from hvgui.lab.daily.morning import morning_of
 from hvgui.lab.daily.news import telling_of
 from hvgui.lab.maintenance.data_sources import usual_times
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.following.night.conditions import ConditionState
+from hvgui.real_cluster.following.night.checklist import ItemState
 from hvgui.real_cluster.following.night.repair_watch import RepairWatch
 from hvgui.real_cluster.practice.played_restarts import UPDATES
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
@@ -51,7 +51,7 @@ def begin(tmp_path) -> Iterator[Begin]:
         cluster.close()
 
 
-def states(listed) -> dict[str, ConditionState]:
+def states(listed) -> dict[str, ItemState]:
     return {condition.title: condition.state for condition in listed.conditions}
 
 
@@ -61,8 +61,8 @@ def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> N
     first, second, _ = cluster.names
     cluster.drain(0)
     assert standing_sentence(cluster.night) == f"Patch night: {first} is drained, and 0 of 3 nodes are done."
-    assert states(cluster.guidance.of_present)["It has restarted"] is ConditionState.AWAITED
-    assert states(cluster.guidance.of_present)["No restart is pending"] is ConditionState.LATER
+    assert states(cluster.guidance.of_present)["It has restarted"] is ItemState.AWAITED
+    assert states(cluster.guidance.of_present)["No restart is pending"] is ItemState.LATER
     with pytest.raises(LabError, match="in the patch night"):
         cluster.prepare(DrainNode(1))
     assert not cluster.guidance.step.is_due
@@ -108,7 +108,7 @@ def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -
     cluster.until_phase(0, TurnPhase.UPDATING)
     cluster.simulated.pending_restarts.add(0)
     cluster.decide(lambda watch: watch.waive_restart(name, "ann"))
-    assert states(cluster.guidance.of_present)["No restart is pending"] is ConditionState.AWAITED, "It's read first."
+    assert states(cluster.guidance.of_present)["No restart is pending"] is ItemState.AWAITED, "It's read first."
     cluster.until_it_says(f"Restart {name}")
     assert not cluster.guidance.step.why_not, "Resume stays available."
     cluster.confirm()

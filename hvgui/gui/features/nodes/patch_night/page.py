@@ -7,13 +7,13 @@ from PySide6.QtWidgets import QCheckBox
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.watched_night import TurnPhase, WatchedNight
 from hvgui.cluster.results.watched_night_text import doubts_about, minutes_between, updates_phrase
-from hvgui.gui.features.nodes.patch_night.condition_list import ConditionListView
+from hvgui.gui.features.nodes.patch_night.checklist_view import ChecklistView
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, push_button, spring, with_name
 from hvgui.gui.widgets.dialogs import Page
-from hvgui.real_cluster.following.night.conditions import Condition, ConditionState
-from hvgui.real_cluster.steps.night.night_guidance import ConditionList, Guidance
+from hvgui.real_cluster.following.night.checklist import ChecklistItem, ItemState
+from hvgui.real_cluster.steps.night.night_guidance import Checklist, Guidance
 
 _INDENT = 24
 
@@ -25,8 +25,8 @@ class NightPage(Page):
         """`play`: only the practice cluster has it."""
         super().__init__(tr("Patch night: {cluster}", cluster=cluster), "patch night")
         self._can_play = play is not None
-        self.of_present = ConditionListView(self, "present conditions")
-        self.of_next = ConditionListView(self, "next conditions")
+        self.of_present = ChecklistView(self, "present conditions")
+        self.of_next = ChecklistView(self, "next conditions")
         self.no_restart = link_button(tr("It &needs no restart"), "needs no restart", waive)
         self.no_restart.setToolTip(tr("Goes on to the checks without a restart. The record notes that you said so."))
         self.play = push_button(tr("Play the res&tart"), "play restart", play, self)
@@ -48,7 +48,7 @@ class NightPage(Page):
         self.of_present.show_list(_results(night) if guidance is None else guidance.of_present)
         self.of_next.show_list(None if guidance is None else guidance.of_next, folds_met=is_out)
         self.of_next.setContentsMargins(0, 12 if is_out else 0, 0, 0)
-        is_updating = turn is not None and turn.phase is TurnPhase.UPDATING and turn.left_ms is None
+        is_updating = turn is not None and turn.phase is TurnPhase.UPDATING
         self.no_restart.setVisible(is_out and is_updating)
         for control in (self.play, self.is_late):
             control.setVisible(is_out and self._can_play)
@@ -59,15 +59,15 @@ class NightPage(Page):
         self._note.setText(tr("The night ends after {node}.", node=night.last_node) if has_last else "")
 
 
-def _results(night: WatchedNight) -> ConditionList:
+def _results(night: WatchedNight) -> Checklist:
     rows = []
     for turn in night.turns:
         if turn.done_ms is None or turn.began_ms is None:
-            state = ConditionState.WARNING if turn.is_in_progress else ConditionState.LATER
-            rows.append(Condition(turn.node, state, tr("Not done" if turn.is_in_progress else "Not begun")))
+            state = ItemState.WARNING if turn.is_in_progress else ItemState.LATER
+            rows.append(ChecklistItem(turn.node, state, tr("Not done" if turn.is_in_progress else "Not begun")))
             continue
         doubts = doubts_about(night, turn)
-        state = ConditionState.WARNING if doubts else ConditionState.MET
+        state = ItemState.WARNING if doubts else ItemState.MET
         took = "" if turn.is_rough else minutes_between(turn.began_ms, turn.done_ms)
-        rows.append(Condition(f"{turn.node}: {updates_phrase(turn)}", state, took, " ".join(doubts)))
-    return ConditionList(night.plan.title, rows)
+        rows.append(ChecklistItem(f"{turn.node}: {updates_phrase(turn)}", state, took, " ".join(doubts)))
+    return Checklist(night.plan.title, rows)

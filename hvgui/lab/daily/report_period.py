@@ -27,7 +27,7 @@ _MAX_BLIND_SPOTS = 3
 _MAX_QUOTE_CHARACTERS = 160
 
 
-class Night(NamedTuple):
+class ReportPeriod(NamedTuple):
     """What has happened since a reader's last report. The first covers a day."""
 
     history: DatedIncidents
@@ -35,7 +35,7 @@ class Night(NamedTuple):
     since_ns: int
     incidents: list[IncidentAccount]
     """Also those of the week before, which a node that didn't answer may only have delivered now."""
-    period: WhatHappened
+    happened: WhatHappened
 
     @property
     def described(self) -> list[ToldIncident]:
@@ -46,19 +46,19 @@ class Night(NamedTuple):
     @property
     def events(self) -> set[str]:
         """Return the keys of the errors that belong to no incident, and of a gap in the logs."""
-        events = {error_event(line.event_number) for line in self.period.unplaced}
-        if self.period.blind_spots:
+        events = {error_event(line.event_number) for line in self.happened.unplaced}
+        if self.happened.blind_spots:
             events.add(self._gap_event)
         return events
 
     @property
     def _gap_event(self) -> str:
-        return f"gap until {in_ms(self.history, self.period.ended_ns)}"
+        return f"gap until {in_ms(self.history, self.happened.ended_ns)}"
 
     def tell(self, news: News) -> tuple[Headline, tuple[ReportLine, ...]]:
         """Return who was down, in a few words and in full."""
         history = self.history
-        period = self.period
+        period = self.happened
         new_keys = {told.key for told in news.incidents}
         ended_keys = {told.key for told in news.ended_incidents}
         new = [incident for incident in self.incidents if incident.key in new_keys]
@@ -80,7 +80,7 @@ class Night(NamedTuple):
         return _headline(new, continued, period), tuple(lines)
 
 
-def night_of(history: DatedIncidents, told: Told, down_nodes: frozenset[str]) -> Night:
+def period_of(history: DatedIncidents, told: Told, down_nodes: frozenset[str]) -> ReportPeriod:
     """Return the time since a reader's last report. `down_nodes`: those that the cluster calls down at the end."""
     happened = history.happened
     first_ns = _in_ns(history, told.first_ms, happened.ended_ns - DAY_NS)
@@ -91,7 +91,7 @@ def night_of(history: DatedIncidents, told: Told, down_nodes: frozenset[str]) ->
     # A node that has stayed down had no VMs. Had it joined meanwhile, the other nodes would have logged that.
     failed_again = (incident.nodes for incident in incidents if last_failure_ns(incident) > since_ns)
     stayed_down = (down_nodes & told.down_nodes).difference(*failed_again)
-    return Night(history, first_ns, since_ns, incidents, _period(happened, since_ns, stayed_down))
+    return ReportPeriod(history, first_ns, since_ns, incidents, _period(happened, since_ns, stayed_down))
 
 
 def in_ms(history: DatedIncidents, time_ns: int) -> int:

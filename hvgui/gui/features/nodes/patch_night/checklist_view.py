@@ -9,20 +9,20 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, show_first, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
-from hvgui.real_cluster.following.night.conditions import Condition, ConditionState
-from hvgui.real_cluster.steps.night.night_guidance import ConditionList
+from hvgui.real_cluster.following.night.checklist import ChecklistItem, ItemState
+from hvgui.real_cluster.steps.night.night_guidance import Checklist
 
-_SIGNS: dict[ConditionState, tuple[Tone, str, str]] = {
-    ConditionState.MET: (Rating.GOOD, "circle-check", "Met"),
-    ConditionState.AWAITED: (Rating.IN_PROGRESS, "clock", "Waiting"),
-    ConditionState.WARNING: (Rating.WARNING, "alert-triangle", "Warning"),
-    ConditionState.UNREAD: (Rating.WARNING, "help", "Not read"),
-    ConditionState.LATER: (Ink.MUTED, "circle", "Checked later"),
+_SIGNS: dict[ItemState, tuple[Tone, str, str]] = {
+    ItemState.MET: (Rating.GOOD, "circle-check", "Met"),
+    ItemState.AWAITED: (Rating.IN_PROGRESS, "clock", "Waiting"),
+    ItemState.WARNING: (Rating.WARNING, "alert-triangle", "Warning"),
+    ItemState.UNREAD: (Rating.WARNING, "help", "Not read"),
+    ItemState.LATER: (Ink.MUTED, "circle", "Checked later"),
 }
 _MAX_ROWS = 8
 
 
-class ConditionRow(QWidget):
+class ChecklistRow(QWidget):
     """One condition."""
 
     def __init__(self, parent: QWidget) -> None:
@@ -35,30 +35,30 @@ class ConditionRow(QWidget):
             row.setAlignment(part, Qt.AlignmentFlag.AlignTop)
         self.setLayout(row)
 
-    def show_condition(self, condition: Condition) -> None:
+    def show_condition(self, condition: ChecklistItem) -> None:
         """Show another condition, or another state of it."""
         tone, drawing, spoken = _SIGNS[condition.state]
         self._sign.show_tone(tone, drawing)
         self._title.setText(condition.title)
-        set_tone(self._title, Ink.MUTED if condition.state is ConditionState.LATER else None)
+        set_tone(self._title, Ink.MUTED if condition.state is ItemState.LATER else None)
         self._detail.setText(condition.detail)
         self.setToolTip(condition.why_not or tr(spoken))
         self.setAccessibleName(f"{tr(spoken)}: {condition.title} {condition.detail}".rstrip())
 
 
-class ConditionListView(QWidget):
+class ChecklistView(QWidget):
     """The conditions of one step. Without any, it's hidden."""
 
     def __init__(self, parent: QWidget, name: str) -> None:
         super().__init__(parent)
         self.setObjectName(name)
-        self.shown: ConditionList | None = None
+        self.shown: Checklist | None = None
         self._heading = WrappedLabel(parent=self, role="section")
-        self._rows: list[ConditionRow] = []
+        self._rows: list[ChecklistRow] = []
         self._column = vbox(self._heading, margins=0, spacing=10)
         self.setLayout(self._column)
 
-    def show_list(self, listed: ConditionList | None, *, folds_met: bool = False) -> None:
+    def show_list(self, listed: Checklist | None, *, folds_met: bool = False) -> None:
         """Show conditions. `folds_met`: those that are met share one row."""
         self.shown = listed
         self.setVisible(listed is not None)
@@ -67,27 +67,27 @@ class ConditionListView(QWidget):
         conditions = _shortened(_folded(listed.conditions) if folds_met else listed.conditions)
         self._heading.setText(listed.heading)
         while len(self._rows) < len(conditions):
-            self._rows.append(ConditionRow(self))
+            self._rows.append(ChecklistRow(self))
             self._column.addWidget(self._rows[-1])
         for row, condition in zip(self._rows, conditions, strict=False):
             row.show_condition(condition)
         show_first(self._rows, len(conditions))
 
 
-def _folded(conditions: list[Condition]) -> list[Condition]:
+def _folded(conditions: list[ChecklistItem]) -> list[ChecklistItem]:
     met = [condition for condition in conditions if condition.is_met]
     if len(met) < 2:
         return conditions
     title = counted(len(met), "{count} more condition is met", "{count} more conditions are met")
-    row = Condition(title, ConditionState.MET, why_not="\n".join(condition.title for condition in met))
+    row = ChecklistItem(title, ItemState.MET, why_not="\n".join(condition.title for condition in met))
     return [*(condition for condition in conditions if not condition.is_met), row]
 
 
-def _shortened(conditions: list[Condition]) -> list[Condition]:
+def _shortened(conditions: list[ChecklistItem]) -> list[ChecklistItem]:
     """A backup can hold up each of a hundred VMs."""
     if len(conditions) <= _MAX_ROWS + 1:
         return conditions
     rest = conditions[_MAX_ROWS:]
     unmet = [condition for condition in rest if not condition.is_met] or rest
     tip = "\n".join(condition.title for condition in rest[:_MAX_ROWS])
-    return [*conditions[:_MAX_ROWS], Condition(tr("{count} more", count=len(rest)), unmet[0].state, why_not=tip)]
+    return [*conditions[:_MAX_ROWS], ChecklistItem(tr("{count} more", count=len(rest)), unmet[0].state, why_not=tip)]

@@ -30,7 +30,7 @@ _NO_PENDING_RESTART = "No restart is pending"
 _REACHES_VOLUMES = "It reaches all volumes"
 
 
-class ConditionState(enum.Enum):
+class ItemState(enum.Enum):
     """Whether a condition holds."""
 
     MET = enum.auto()
@@ -42,11 +42,11 @@ class ConditionState(enum.Enum):
     """The condition can't be judged before an earlier one is met."""
 
 
-class Condition(NamedTuple):
+class ChecklistItem(NamedTuple):
     """One thing that should hold before a step of the night."""
 
     title: str
-    state: ConditionState
+    state: ItemState
     detail: str = ""
     """A word or two: a time, or what it waits for."""
     why_not: str = ""
@@ -58,23 +58,23 @@ class Condition(NamedTuple):
     @property
     def is_met(self) -> bool:
         """Return whether the condition is known to hold."""
-        return self.state is ConditionState.MET
+        return self.state is ItemState.MET
 
 
-def others_are_up(look: NightLook, name: str) -> Condition:
+def others_are_up(look: NightLook, name: str) -> ChecklistItem:
     """Return the condition that no other node is out, whoever has taken it out."""
     title = "All other nodes are up"
     if not look.reading.cluster_answers:
-        return Condition(title, ConditionState.AWAITED, "No answer", "The cluster doesn't answer.")
+        return ChecklistItem(title, ItemState.AWAITED, "No answer", "The cluster doesn't answer.")
     others = [node.name for node in look.reading.nodes if node.name.casefold() != name.casefold()]
     out = [other for other in others if look.polled(other).state is not NodeState.UP or not look.answers(other)]
     if not out:
-        return Condition(title, ConditionState.MET)
+        return ChecklistItem(title, ItemState.MET)
     clause = plural(len(out), "is paused, down or doesn't answer", "are paused, down or don't answer")
-    return Condition(title, ConditionState.AWAITED, list_names(out, 2), f"{list_names(out)} {clause}.")
+    return ChecklistItem(title, ItemState.AWAITED, list_names(out, 2), f"{list_names(out)} {clause}.")
 
 
-def restart_conditions(look: NightLook, turn: Turn) -> list[Condition]:
+def restart_conditions(look: NightLook, turn: Turn) -> list[ChecklistItem]:
     """Return what has to hold before hvgui asks for the restart of a node."""
     node = look.node(turn.node)
     if node is None:
@@ -85,44 +85,37 @@ def restart_conditions(look: NightLook, turn: Turn) -> list[Condition]:
     return [*conditions, others_are_up(look, turn.node)]
 
 
-def _is_member(turn: Turn) -> Condition:
+def _is_member(turn: Turn) -> ChecklistItem:
     why_not = f"{turn.node} is no longer a node of the cluster."
-    return Condition("It's a node of the cluster", ConditionState.WARNING, why_not=why_not)
+    return ChecklistItem("It's a node of the cluster", ItemState.WARNING, why_not=why_not)
 
 
-def _runs_no_vm(look: NightLook, node: Node) -> Condition:
+def _runs_no_vm(look: NightLook, node: Node) -> ChecklistItem:
     title = "No VM runs on it"
     if names := [vm.name for vm in look.record.vms if vm.owner == node.id and vm.state.holds_memory]:
         why_not = f"{list_names(names)} still {plural(len(names), 'runs', 'run')} on {node.name}."
-        return Condition(title, ConditionState.AWAITED, names[0] if len(names) == 1 else f"{len(names):,} VMs", why_not)
+        return ChecklistItem(title, ItemState.AWAITED, names[0] if len(names) == 1 else f"{len(names):,} VMs", why_not)
     if not look.answers(node.name):
         why_not = f"Hyper-V on {node.name} doesn't answer, so it isn't known whether a VM runs there."
-        return Condition(title, ConditionState.UNREAD, "No answer", why_not)
-    return Condition(title, ConditionState.MET)
+        return ChecklistItem(title, ItemState.UNREAD, "No answer", why_not)
+    return ChecklistItem(title, ItemState.MET)
 
 
-def _drives_are_in_maintenance(look: NightLook, turn: Turn, node: Node) -> Condition:
+def _drives_are_in_maintenance(look: NightLook, turn: Turn, node: Node) -> ChecklistItem:
     title = "Its drives are in maintenance mode"
     if turn.drained_ms is None:
-        return Condition(title, ConditionState.LATER, why_not=f"{node.name} isn't drained yet.")
+        return ChecklistItem(title, ItemState.LATER, why_not=f"{node.name} isn't drained yet.")
     if look.read_fully_ms < turn.drained_ms:
-        return Condition(title, ConditionState.AWAITED, _BEING_READ, f"The drives of {node.name} are being read.")
+        return ChecklistItem(title, ItemState.AWAITED, _BEING_READ, f"The drives of {node.name} are being read.")
     if not look.has_read(Topic.POOL, node):
-        return Condition(title, ConditionState.UNREAD, _NOT_READ, f"The drives of {node.name} couldn't be read.")
+        return ChecklistItem(title, ItemState.UNREAD, _NOT_READ, f"The drives of {node.name} couldn't be read.")
     if node.id in look.record.pool.in_maintenance:
-        return Condition(title, ConditionState.MET)
+        return ChecklistItem(title, ItemState.MET)
     why_not = f"The drives of {node.name} aren't in maintenance mode. {_RUN_COMMAND}"
-    return Condition(title, ConditionState.AWAITED, why_not=why_not, command=EnableStorageMaintenance(node.id))
+    return ChecklistItem(title, ItemState.AWAITED, why_not=why_not, command=EnableStorageMaintenance(node.id))
 
 
-def checked_from_ms(turn: Turn) -> int | None:
-    """Return from when on a reading tells how a node is after its updates. None: it isn't back."""
-    if turn.booted_ms is not None:
-        return turn.back_ms
-    return turn.waived_ms or turn.resumed_ms
-
-
-def return_conditions(look: NightLook, turn: Turn) -> list[Condition]:
+def return_conditions(look: NightLook, turn: Turn) -> list[ChecklistItem]:
     """Return what should hold before a node is resumed."""
     node = look.node(turn.node)
     if node is None:
@@ -132,64 +125,64 @@ def return_conditions(look: NightLook, turn: Turn) -> list[Condition]:
     if node.id in pool.in_maintenance and node.id not in pool.drained:
         # A resume only ends the mode if the drain has begun it.
         why_not = f"The drives of {node.name} are still in maintenance mode. {_RUN_COMMAND}"
-        state = ConditionState.LATER if checked_from_ms(turn) is None else ConditionState.AWAITED
-        command = None if state is ConditionState.LATER else DisableStorageMaintenance(node.id)
-        conditions.append(Condition("Its drives have left maintenance mode", state, "", why_not, command))
+        state = ItemState.LATER if turn.checked_from_ms is None else ItemState.AWAITED
+        command = None if state is ItemState.LATER else DisableStorageMaintenance(node.id)
+        conditions.append(ChecklistItem("Its drives have left maintenance mode", state, "", why_not, command))
     return conditions
 
 
-def _has_restarted(look: NightLook, turn: Turn) -> Condition:
+def _has_restarted(look: NightLook, turn: Turn) -> ChecklistItem:
     title = "It has restarted"
     if turn.booted_ms is not None:
-        return Condition(title, ConditionState.MET, clock_time(look.moment, turn.booted_ms))
+        return ChecklistItem(title, ItemState.MET, clock_time(look.moment, turn.booted_ms))
     if turn.waived_ms is not None:
-        return Condition("It needs no restart", ConditionState.MET, "You said so")
+        return ChecklistItem("It needs no restart", ItemState.MET, "You said so")
     booted_ms = look.polled(turn.node).booted_ms
     if booted_ms is not None:
         since = f"Up since {format_day(look.moment(booted_ms).date())}"
-        return Condition(title, ConditionState.AWAITED, since, f"{turn.node} hasn't restarted.")
+        return ChecklistItem(title, ItemState.AWAITED, since, f"{turn.node} hasn't restarted.")
     why_not = f"It isn't known whether {turn.node} has restarted."
     if look.answers(turn.node):
-        return Condition(title, ConditionState.UNREAD, _NOT_READ, why_not)
-    return Condition(title, ConditionState.AWAITED, "No answer", why_not)
+        return ChecklistItem(title, ItemState.UNREAD, _NOT_READ, why_not)
+    return ChecklistItem(title, ItemState.AWAITED, "No answer", why_not)
 
 
-def _hyper_v_answers(look: NightLook, turn: Turn) -> Condition:
+def _hyper_v_answers(look: NightLook, turn: Turn) -> ChecklistItem:
     title = "Hyper-V answers"
-    if turn.booted_ms is None and checked_from_ms(turn) is None:
-        return Condition(title, ConditionState.LATER)
+    if turn.booted_ms is None and turn.checked_from_ms is None:
+        return ChecklistItem(title, ItemState.LATER)
     if look.answers(turn.node):
-        return Condition(title, ConditionState.MET)
-    return Condition(title, ConditionState.AWAITED, why_not=f"Hyper-V on {turn.node} doesn't answer.")
+        return ChecklistItem(title, ItemState.MET)
+    return ChecklistItem(title, ItemState.AWAITED, why_not=f"Hyper-V on {turn.node} doesn't answer.")
 
 
-def _read_after_boot(look: NightLook, turn: Turn, node: Node) -> Iterator[Condition]:
+def _read_after_boot(look: NightLook, turn: Turn, node: Node) -> Iterator[ChecklistItem]:
     # The access to a share isn't read for each node.
     has_volumes = any(not volume.share for volume in look.record.volumes)
     titles = (_NO_PENDING_RESTART, _REACHES_VOLUMES) if has_volumes else (_NO_PENDING_RESTART,)
-    from_ms = checked_from_ms(turn)
+    from_ms = turn.checked_from_ms
     if from_ms is None or not look.answers(node.name):
-        yield from (Condition(title, ConditionState.LATER) for title in titles)
+        yield from (ChecklistItem(title, ItemState.LATER) for title in titles)
     elif look.read_fully_ms < from_ms:
         why_not = f"{node.name} hasn't been read since its updates, so its volumes and a pending restart aren't known."
-        yield from (Condition(title, ConditionState.AWAITED, _BEING_READ, why_not) for title in titles)
+        yield from (ChecklistItem(title, ItemState.AWAITED, _BEING_READ, why_not) for title in titles)
     else:
         yield _no_restart_is_pending(look, node)
         if has_volumes:
             yield _reaches_volumes(look, node)
 
 
-def _no_restart_is_pending(look: NightLook, node: Node) -> Condition:
+def _no_restart_is_pending(look: NightLook, node: Node) -> ChecklistItem:
     if not look.has_read(Topic.RESTARTS, node):
         why_not = f"It couldn't be read whether a restart is pending on {node.name}."
-        return Condition(_NO_PENDING_RESTART, ConditionState.UNREAD, _NOT_READ, why_not)
+        return ChecklistItem(_NO_PENDING_RESTART, ItemState.UNREAD, _NOT_READ, why_not)
     if look.has_fault(node.name, BadState.RESTART_PENDING):
         why_not = f"A restart is pending on {node.name}."
-        return Condition(_NO_PENDING_RESTART, ConditionState.AWAITED, "Pending", why_not, asks_for_restart=True)
-    return Condition(_NO_PENDING_RESTART, ConditionState.MET)
+        return ChecklistItem(_NO_PENDING_RESTART, ItemState.AWAITED, "Pending", why_not, asks_for_restart=True)
+    return ChecklistItem(_NO_PENDING_RESTART, ItemState.MET)
 
 
-def _reaches_volumes(look: NightLook, node: Node) -> Condition:
+def _reaches_volumes(look: NightLook, node: Node) -> ChecklistItem:
     cluster = look.cluster
     lost = []
     for volume in cluster.volumes.values():
@@ -201,17 +194,17 @@ def _reaches_volumes(look: NightLook, node: Node) -> Condition:
             lost.append(volume.name)
     if lost:
         why_not = f"{node.name} has no direct access to {list_names(lost)}."
-        return Condition(_REACHES_VOLUMES, ConditionState.WARNING, list_names(lost, 1), why_not)
+        return ChecklistItem(_REACHES_VOLUMES, ItemState.WARNING, list_names(lost, 1), why_not)
     if look.has_fault(node.name, *_LOST_PATHS):
         why_not = f"{node.name} lacks some of its paths to the storage. See Health."
-        return Condition(_REACHES_VOLUMES, ConditionState.WARNING, "Paths are lost", why_not)
+        return ChecklistItem(_REACHES_VOLUMES, ItemState.WARNING, "Paths are lost", why_not)
     if not look.has_read(Topic.VOLUME_ACCESS, node):
         why_not = f"It couldn't be read whether {node.name} reaches its volumes."
-        return Condition(_REACHES_VOLUMES, ConditionState.UNREAD, _NOT_READ, why_not)
-    return Condition(_REACHES_VOLUMES, ConditionState.MET)
+        return ChecklistItem(_REACHES_VOLUMES, ItemState.UNREAD, _NOT_READ, why_not)
+    return ChecklistItem(_REACHES_VOLUMES, ItemState.MET)
 
 
-def unmet_sentences(conditions: list[Condition]) -> tuple[str, ...]:
+def unmet_sentences(conditions: list[ChecklistItem]) -> tuple[str, ...]:
     """Return why conditions aren't met, each reason once. Those that only follow from another one are left out."""
-    judged = (condition for condition in conditions if condition.state is not ConditionState.LATER)
+    judged = (condition for condition in conditions if condition.state is not ItemState.LATER)
     return tuple(dict.fromkeys(condition.why_not for condition in judged if condition.why_not))

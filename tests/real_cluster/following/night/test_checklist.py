@@ -4,7 +4,7 @@ import pytest
 
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.exchange.recording.live_readings import LightReading, NoAnswerCause, NodeReading
-from hvgui.real_cluster.following.night.conditions import ConditionState, others_are_up
+from hvgui.real_cluster.following.night.checklist import ItemState, others_are_up
 from hvgui.real_cluster.following.night.look import NightLook
 from tests.harness.clusters.small_cluster import small_record
 
@@ -36,8 +36,8 @@ def look_at(nodes, *, cluster_answers=True):
 )
 def test_restart_waits_for_each_other_node_that_is_not_known_to_work(nodes, awaited):
     condition = others_are_up(look_at(nodes), "node1")
-    assert (condition.state, condition.detail) == (ConditionState.AWAITED if awaited else ConditionState.MET, awaited)
+    assert (condition.state, condition.detail) == (ItemState.AWAITED if awaited else ItemState.MET, awaited)
 
 
 def test_restart_waits_while_the_cluster_does_not_answer():
-    assert others_are_up(look_at((PAUSED, UP, UP), cluster_answers=False), "NODE1").state is ConditionState.AWAITED
+    assert others_are_up(look_at((PAUSED, UP, UP), cluster_answers=False), "NODE1").state is ItemState.AWAITED
