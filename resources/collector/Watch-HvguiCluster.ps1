@@ -62,8 +62,7 @@ $Parts = @{
     states = @(
         @{ Name = 'Summaries'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_SummaryInformation'; IsNeeded = $true
             Columns = 'Name, ElementName, EnabledState, OtherEnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable, Heartbeat, UpTime' },
-        @{ Name = 'Managers'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_VirtualSystemManagementService'; For = 'host'
-            Columns = 'Name' },
+        @{ Name = 'Managers'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_VirtualSystemManagementService'; Columns = 'Name' },
         @{ Name = 'Migrations'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_MigrationJob'
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime, ErrorDescription, VirtualSystemName, DestinationHost' },
         @{ Name = 'Jobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_ConcreteJob'

@@ -674,12 +674,13 @@ function Assert-Room([string[]] $For, [string[]] $On, [int] $StayingMegabytes) {
     Assert-Memory $On ($used - $StayingMegabytes)
 }
 
-function Assert-Storage([string[]] $Except, [switch] $Direct) {
-    $findings = @(Test-Storage $Except -Direct:$Direct)
+function Assert-Storage([string[]] $Except, [switch] $Direct, [string[]] $Drained) {
+    $findings = @(Test-Storage $Except -Direct:$Direct -Drained $Drained)
     if ($findings) { throw ($findings -join ' ') }
 }
 
-function Test-Storage([string[]] $Except, [switch] $Direct) {
+function Test-Storage([string[]] $Except, [switch] $Direct, [string[]] $Drained) {
+    # The lost path of a node that is $Drained only warns: no VM uses it, and a restart may cure it.
     $volumes = @(Get-ClusterSharedVolume)
     if ($volumes.Count -eq 0) { 'The cluster lists no Cluster Shared Volumes.' }
     foreach ($volume in $volumes) {
@@ -693,6 +694,9 @@ function Test-Storage([string[]] $Except, [switch] $Direct) {
             if ($info.MaintenanceMode) { "$it is in maintenance mode." }
             if ($info.RedirectedAccess) { "$it is in redirected access." }
         }
-        foreach ($node in @(Get-NodesWithoutPath $volume)) { "$it is in redirected access on $node." }
+        foreach ($node in @(Get-NodesWithoutPath $volume)) {
+            $finding = "$it is in redirected access on $node."
+            if ($Drained -contains $node) { Write-Advice $finding } else { $finding }
+        }
     }
 }

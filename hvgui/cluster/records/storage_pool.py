@@ -282,6 +282,8 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     """The nodes in `in_maintenance` for which a drain began the mode. It ends when they are resumed."""
     fit: ResyncFit | None = None
     rebalance: Rebalance | None = None
+    partly_in_maintenance: tuple[NodeId, ...] = ()
+    """The nodes in `in_maintenance` with a drive that wasn't in the mode when it was read. Retired ones don't count."""
 
     @property
     def doubt(self) -> str:
@@ -375,7 +377,8 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         """Return the pool with storage maintenance mode ended for a node, whatever began it."""
         in_maintenance = tuple(other for other in self.in_maintenance if other != node)
         drained = tuple(other for other in self.drained if other != node)
-        return replace(self, in_maintenance=in_maintenance, drained=drained)
+        partly = tuple(other for other in self.partly_in_maintenance if other != node)
+        return replace(self, in_maintenance=in_maintenance, drained=drained, partly_in_maintenance=partly)
 
     def with_volume(self, volume: PoolVolume) -> StoragePool:
         """Return the pool with a new or changed volume."""

@@ -113,6 +113,8 @@ class Turn(msgspec.Struct, frozen=True, omit_defaults=True, tag="turn"):
     """When earlier drains began, after which the node was resumed without an update or a restart."""
     left_again_ms: int | None = None
     """When the node last left the cluster, if it had been back since `left_ms`."""
+    links_down_before: tuple[str, ...] = ()
+    """The networks and the adapters of the node that were already down before its turn."""
 
     @property
     def phase(self) -> TurnPhase:

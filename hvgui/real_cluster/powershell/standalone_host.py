@@ -19,7 +19,7 @@ _NODE_IS_UP = 0
 
 
 class StandaloneHost:
-    """Stands between the questions and the script. For a cluster, it passes everything on as it is."""
+    """Stands between the questions and the script. For a cluster, it only checks that Hyper-V has answered."""
 
     def __init__(self, entered_name: str, send: Callable[[ScriptQuestion], None]) -> None:
         self.name = ""
@@ -50,7 +50,7 @@ class StandaloneHost:
         """Pass a question on to the script."""
         if self.name:
             question = replace(question, standalone=True)
-        if question.part in (Part.CLUSTER, Part.STATES) and (self.name or not self._is_decided):
+        if question.part is Part.STATES or (question.part is Part.CLUSTER and (self.name or not self._is_decided)):
             self._open[question.ask] = question
         self._send(question)
 
@@ -60,7 +60,7 @@ class StandaloneHost:
         if question is None:
             return answer
         if question.part is Part.STATES:
-            return _checked_states(answer) if self.name else answer
+            return _checked_states(answer, is_standalone=bool(self.name))
         if self.name:
             return self._as_cluster(answer)
         if self._cluster_answer is not None:
@@ -130,9 +130,13 @@ def _obstacle(rows: Rows) -> FailureCause | None:
     return None
 
 
-def _checked_states(answer: Answer) -> Answer:
-    """Without rights, Hyper-V gives no rows and no error. A host without VMs still has its management service."""
+def _checked_states(answer: Answer, *, is_standalone: bool) -> Answer:
+    """Without rights, or with its service stopped, Hyper-V gives no rows and no error.
+
+    A computer that merely has no VMs still lists its management service. A host's service is known to run.
+    """
     if answer.rows.summaries != () or answer.rows.managers:
         return answer
-    failure = answer.failures.get("Managers") or failure_for(FailureCause.NO_HYPER_V_RIGHTS)
+    cause = FailureCause.NO_HYPER_V_RIGHTS if is_standalone else FailureCause.HYPER_V_STOPPED
+    failure = answer.failures.get("Managers") or failure_for(cause)
     return replace(answer, rows=Rows(), failures={"Summaries": failure})

@@ -37,6 +37,9 @@ WATCH_QUERIES = {
     "Volumes": WatchQuery(Part.STORAGE, "MSCluster_ClusterSharedVolume", "Volumes", "the states and space of volumes"),
     "Partitions": WatchQuery(Part.STORAGE, "MSCluster_DiskPartition", "Partitions", "the free space of volumes"),
     "Summaries": WatchQuery(Part.STATES, "Msvm_SummaryInformation", "States of VMs", "the states and loads of its VMs"),
+    "Managers": WatchQuery(
+        Part.STATES, "Msvm_VirtualSystemManagementService", "Hyper-V's service", "whether it really has no VMs"
+    ),
     "Migrations": WatchQuery(Part.STATES, "Msvm_MigrationJob", "Migrations", "migrations from this node"),
     "Jobs": WatchQuery(Part.STATES, "Msvm_ConcreteJob", "Jobs", "starts, checkpoints and merges in progress"),
     "JobOwners": WatchQuery(Part.JOB_OWNERS, "Msvm_SummaryInformation", "VMs of jobs", "which VM a job belongs to"),
@@ -88,9 +91,6 @@ _ONLY_OF_HOSTS = {
     "Computers": WatchQuery(Part.CLUSTER, "Win32_ComputerSystem", "Name", "the host's name"),
     "Systems": WatchQuery(Part.DOMAIN, "Win32_OperatingSystem", "Windows", "its release before its settings are read"),
     "Drives": WatchQuery(Part.STORAGE, "Win32_Volume", "Drives", "the free space of its drives"),
-    "Managers": WatchQuery(
-        Part.STATES, "Msvm_VirtualSystemManagementService", "Rights to Hyper-V", "whether it really has no VMs"
-    ),
 }
 _SHOWN_OF_HOSTS = {
     "Domains": "the host's domain",

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.afterward import THE_CLUSTER
@@ -23,6 +24,7 @@ from hvgui.real_cluster.steps.confirmation.allowed import MAX_STEPS_AT_ONCE, res
 from hvgui.real_cluster.steps.confirmation.permission import loses_something
 from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
 from hvgui.real_cluster.steps.confirmation.stale_requests import takes_change_back
+from hvgui.real_cluster.steps.confirmation.without_failback import if_failback_is_refused
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, is_sent_in_turn, kind_for
 from hvgui.real_cluster.steps.partners.selected_vms import SelectedVms, why_not_start
 from hvgui.real_cluster.steps.readings.boot_watch import GuestTime
@@ -52,11 +54,18 @@ class Preparation:
     """A sentence on what it waited for at the last reading."""
     _unread_vms: set[VmId] = field(default_factory=set)
     _is_cluster_unread: bool = False
+    _why_no_failback: Remark | None = None
 
     @property
     def concerned_vms(self) -> set[VmId | None]:
         """The VMs that were selected, or that a request names."""
         return {*self.selected_vms, *(request.named_vm for request in self.requests)}
+
+    def drop_refused_failback(self, record: ClusterRecord) -> None:
+        """Go on with a plain resume if only its failback would be refused."""
+        if (plain := if_failback_is_refused(self.requests, record)) is not None:
+            self.requests = (plain.request,)
+            self._why_no_failback = plain.remark
 
     def begin_reading(self, live: LiveCluster, cluster: Cluster) -> None:
         """Ask for the settings of the VMs, or for those of the whole cluster."""
@@ -86,6 +95,8 @@ class Preparation:
 
     def list_remarks(self, proposal: StepProposal, cluster: Cluster) -> Iterator[Remark]:
         """Yield what the requests didn't know of, and what the new reading lacks."""
+        if self._why_no_failback is not None:
+            yield self._why_no_failback
         if self._is_cluster_unread:
             text = f"{cluster.name} wasn't read again. A repair, a backup or an update may have begun since."
             yield Remark(Rating.WARNING, text, "not-read-again", THE_CLUSTER)

@@ -24,6 +24,7 @@ function Instances([string] $Computer, [string] $Class) {
         Msvm_SummaryInformation {
             foreach ($number in NumbersOn $Computer) { @{ Name = $IdFormat -f $number; ElementName = "VM$number"; EnabledState = 2; HealthState = 5; MemoryUsage = 8192; Heartbeat = 2 } }
         }
+        Msvm_VirtualSystemManagementService { @{ Name = 'vmms' } }
         Msvm_GuestNetworkAdapterConfiguration {
             foreach ($number in NumbersOn $Computer) { @{ InstanceID = "Microsoft:GuestNetwork\$($IdFormat -f $number)\0"; IPAddresses = [string[]] ("10.1.0.$($number % 250)", 'fe80::1') } }
         }

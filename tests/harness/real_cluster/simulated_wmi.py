@@ -206,6 +206,7 @@ class SimulatedWmi:
             "Msvm_StorageJob": self._file_jobs(node, FileWork.CREATE_DISK, 1),
             "Win32_ComputerSystem": [{"Name": node, "Domain": "practice.example"}],
             "Win32_Service": [{"Name": name, "Started": True, "StartMode": "Auto"} for name in ("ClusSvc", "vmms")],
+            "Msvm_VirtualSystemManagementService": [{"Name": "vmms"}],
             "Log": self._log[node],
             "Msvm_GuestNetworkAdapterConfiguration": [_guest_adapter(vm) for vm in self.truth.vms if vm.node == node],
             "Win32_OperatingSystem": [

@@ -1,19 +1,28 @@
 """The files that hvgui 0.16 has kept beside a recording. They know of a crash of HV03, and that Volume4 is full."""
 
+import contextlib
 import shutil
 from pathlib import Path
 
 import msgspec
 import pytest
 
+from hvgui import Lab
 from hvgui.exchange.delivery.recipients import recipients_in
+from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.attention.news import Present, news_for
 from hvgui.lab.attention.told import OF_ALERTS, ToldIncident
 from hvgui.lab.daily.morning import morning_of
 from hvgui.lab.daily.news import telling_of
 from hvgui.lab.daily.told import TERMINAL, error_event, load_readers, reported_path
 from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+from hvgui.real_cluster.practice.played_restarts import PlayedRestarts
+from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
+from hvgui.real_cluster.steps.night.night_guidance import guidance_of
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.played_recipient import PlayedRecipient
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 KEPT = Path(__file__).parents[2] / "data" / "recordings" / "0.16"
 NAME = "2-practice-reported-and-followed.hvrec"
@@ -70,3 +79,28 @@ def test_end_of_an_outage_that_was_open_is_still_told(tmp_path: Path) -> None:
     known = AlertOutbox(tmp_path / "alerted", [], pytest.fail).alerted().told
     news = news_for(OF_ALERTS, known, Present(CRASH.until_ms, incidents=[CRASH]))
     assert (news.incidents, len(news.ended_incidents), news.is_read_again) == ([], 1, True)
+
+
+@pytest.mark.extended
+def test_night_goes_on_where_it_stood(recording: Path) -> None:
+    """NODE1 is done, and NODE2 has just gone down for its restart."""
+    record = Lab.new(nodes=3, vms=3, memory="256 GB", platform="2022", storage="san").world.cluster.record()
+    restarts = PlayedRestarts(SimulatedCluster(record))
+    restarts.simulated.apply(DrainNode(1))
+    restarts.simulated.advance(160)
+    restarts.begin("NODE2")
+    restarts.simulated.advance(20)
+    source = SteppedSource(restarts.simulated)
+    source.before_reading = restarts.go_on
+    path = recording.with_name("3-in-a-patch-night.hvrec")
+    with Recording.open(path) as kept:
+        (night,) = kept.nights()
+    assert [turn.phase.name for turn in night.turns] == ["DONE", "RESTARTING", "WAITING"]
+
+    cluster = CarriedCluster(path, source)
+    with contextlib.closing(cluster.session):
+        cluster.read(12, seconds=15)
+        look = cluster.session.live.night.look
+    assert (look.night.turns[0], look.night.decisions) == (night.turns[0], night.decisions)
+    assert (look.night.turns[1].restarts, look.night.turns[1].phase.name) == (1, "CHECKING")
+    assert guidance_of(look).step.request == ResumeNode(1, failback=True)

@@ -442,3 +442,14 @@ def test_closing_ends_the_script_and_a_running_collector() -> None:
     with closing(source):
         assert has_begun.wait(60)
     assert [thread.name for thread in threading.enumerate() if thread.name.startswith("hvgui-")] == []
+
+
+@pytest.mark.parametrize(("managers", "silence"), [([{"Name": "vmms"}], None), ([], NoAnswerCause.NO_ANSWER)])
+def test_node_without_vms_only_answers_if_hyper_v_lists_its_service(
+    cluster: ScriptedCluster, managers, silence
+) -> None:
+    cluster.start()
+    cluster.wmi.failures = {("HV02", "Msvm_VirtualSystemManagementService"): managers, ("HV02", "Msvm_"): []}
+    reading = cluster.read()
+    assert silences(reading) == [None, silence, None]
+    assert any("Start the service Hyper-V" in query.sentence for query in reading.unanswered) == (silence is not None)

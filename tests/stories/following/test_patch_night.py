@@ -14,6 +14,7 @@ from hvgui.gui.features.nodes.patch_night.dialog import NightDialog
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.real_cluster.practice.played_restarts import PlayedRestarts
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.user_actions import run_command, visible_question, visible_widget
 
@@ -48,8 +49,8 @@ class Night:
                 return
         raise AssertionError(self.dialog.answer.brief.text)
 
-    def confirm(self) -> ConfirmStep:
-        self.dialog.buttons.main.click()
+    def confirm(self, button=None) -> ConfirmStep:
+        (button or self.dialog.buttons.main).click()
         confirmation = visible_widget(self.followed.app, ConfirmStep)
         self.followed.session.work()  # The gate asks for a reading, which has to come afterward.
         self.followed.read(1)
@@ -103,3 +104,23 @@ def test_colleagues_late_node_is_notified_without_permission(qtbot: QtBot, follo
     assert f"{name} has been down for" in notification
     assert night.dialog.answer.brief.rating is Rating.WARNING
     assert not followed.applied
+
+
+def test_vm_that_was_stopped_for_a_restart_is_started_from_the_night(qtbot: QtBot, follow: Follow) -> None:
+    night = Night(qtbot, follow, "san")
+    followed, dialog, name = night.followed, night.dialog, night.names[0]
+    node = followed.node(name, simulated=True)
+    (vm,) = followed.simulated.world.cluster.vms_owned_by(node)
+    followed.simulated.apply(TurnOffVm(vm.id))
+    followed.read(1)
+    followed.simulated.apply(DrainNode(node))
+    night.until_it_says(f"Update and restart {name}")
+    assert not dialog.page.start_vms.isVisible()
+    night.restarts.begin(name)
+    night.until_it_says(f"Resume {name}")
+    followed.simulated.apply(ResumeNode(node, failback=True))
+    night.until_it_says(f"Drain {night.names[1]}")
+    assert dialog.answer.brief.rating is Rating.WARNING
+    assert followed.gate.allow(followed.session.name)
+    night.confirm(dialog.page.start_vms)
+    assert followed.applied == [StartVm(vm.id)]

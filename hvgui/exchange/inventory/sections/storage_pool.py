@@ -122,6 +122,7 @@ class _PoolReader:
         self._luns = {lun.id: lun for lun in record.luns}
         self._assumptions: list[str] = []
         self._in_maintenance: set[NodeId] = set()
+        self._with_active_drives: set[NodeId] = set()
 
     def record(self) -> ClusterRecord:
         """Return the cluster with the pool as its first storage system."""
@@ -135,7 +136,9 @@ class _PoolReader:
         )
         if not drives:
             pool = self._with_assumed_drives(pool, is_described=bool(disks))
-        pool = self._with_repairs(replace(pool, in_maintenance=tuple(sorted(self._in_maintenance))), disks)
+        partly = tuple(sorted(self._in_maintenance & self._with_active_drives))
+        pool = replace(pool, in_maintenance=tuple(sorted(self._in_maintenance)), partly_in_maintenance=partly)
+        pool = self._with_repairs(pool, disks)
         if self._record.profile.drained_drives.are_out:
             for node in self._record.nodes:
                 if node.id in self._in_maintenance and node.state is NodeState.PAUSED:
@@ -227,6 +230,9 @@ class _PoolReader:
         state = DriveState.RETIRED if usage == "retired" else self._state(entry, node, name)
         if "maintenance" in map(enumerations.DRIVE_STATUS.get, _status_words(entry)):
             self._in_maintenance.add(node)
+        # Starting and Stopping Maintenance Mode aren't the mode itself.
+        if state is not DriveState.RETIRED and "inmaintenancemode" not in _status_words(entry):
+            self._with_active_drives.add(node)
         model = entry.text("Model", "FriendlyName")
         serial = entry.text("SerialNumber")
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))

@@ -12,6 +12,7 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.sections.nodes_and_hosts import first_build
+from hvgui.exchange.runbook.core.guard import lines_of
 from hvgui.exchange.runbook.core.plan import (
     IF_GIVEN,
     WORK,
@@ -23,8 +24,8 @@ from hvgui.exchange.runbook.core.plan import (
 from hvgui.exchange.runbook.core.step_parts import role_ids, with_hosts
 from hvgui.exchange.runbook.guards import common_guards
 from hvgui.exchange.runbook.guards.partner_guards import with_partners_of_lab
+from hvgui.exchange.runbook.guards.restart_guards import restart_guards
 from hvgui.exchange.runbook.steps.node_steps import (
-    are_drained,
     batch_drain_step,
     end_of_storage_mode,
     if_paused,
@@ -175,16 +176,10 @@ class _Batch:
 
     def _spare_node_guards(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         """Check that the cluster can do without drained nodes."""
-        cluster = self._cluster
-        pool = (guard for node in nodes for guard in common_guards.pool_can_spare(cluster, node, is_paused=True))
-        healthy = (
-            *are_drained(cluster, nodes),
-            *common_guards.is_healthy(cluster, self._offline_vms),
-            *dict.fromkeys(pool),
-        )
-        if self._takes_down:
-            return (*healthy, *self._no_unclustered_vms(nodes))
-        return healthy
+        guards = restart_guards(self._cluster, nodes, self._offline_vms)
+        if not self._takes_down:
+            guards = guards._replace(unclustered_vms=())
+        return lines_of(guards.in_order)
 
     def _update_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
         request = self._request

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from hvgui.cluster.records.gaps import BadState
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.maintenance_plan import format_minutes
 from hvgui.cluster.results.watched_night import Alarm, Turn, TurnPhase, VmDowntime
@@ -32,8 +33,10 @@ def why_late(look: NightLook, turn: Turn) -> str:
         return _why_waiting_too_long(look, turn)
     if step.seconds <= late_after_seconds(plan, turn.node, step.step):
         return ""
-    planned = format_minutes(round(plan.turn_of(turn.node).seconds_of(step.step)))
     taken = minutes_between(step.start_ms, look.now_ms)
+    if turn.phase is TurnPhase.RESTARTING and look.polled(turn.node).state is NodeState.PAUSED:
+        return f"{turn.node} is back in the cluster, but {taken} after it left, its Hyper-V still doesn't answer."
+    planned = format_minutes(round(plan.turn_of(turn.node).seconds_of(step.step)))
     return f"{turn.node} {_ACTIVITIES[step.step]} for {taken}, and the plan has {planned} for that."
 
 

@@ -5,9 +5,10 @@ from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import BadState, Topic
+from hvgui.cluster.records.gaps import BadState, ReportedFault, Topic
 from hvgui.cluster.records.nodes import Node, NodeState
-from hvgui.cluster.results.watched_night import WatchedNight
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.watched_night import VmDowntime, WatchedNight
 from hvgui.cluster.results.watched_night_times import MomentOf
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.exchange.recording.live_readings import LightReading, NodeReading
@@ -68,7 +69,23 @@ class NightLook:
             return None
         return node.installation.updates
 
+    def faults_of(self, name: str, *kinds: BadState) -> list[ReportedFault]:
+        """Return the faults of these kinds that the newest reading of settings has found on a node."""
+        faults = (fault for fault in self.record.gaps.faults if fault.kind in kinds)
+        return [fault for fault in faults if fault.name.casefold() == name.casefold()]
+
     def has_fault(self, name: str, *kinds: BadState) -> bool:
         """Return whether the newest reading of settings has found one of these faults on a node."""
-        faults = (fault for fault in self.record.gaps.faults if fault.kind in kinds)
-        return any(fault.name.casefold() == name.casefold() for fault in faults)
+        return bool(self.faults_of(name, *kinds))
+
+    def links_down(self, name: str) -> tuple[str, ...]:
+        """Return the cluster networks that a node has lost, and the adapters of its switches that have no link."""
+        node = self.node(name)
+        lost = (link for link in self.record.links if node is not None and link.node == node.id and not link.up)
+        networks = (self.cluster.networks[link.network].name for link in lost)
+        return (*networks, *(fault.part for fault in self.faults_of(name, BadState.ADAPTER_DOWN)))
+
+    def stopped_in_night(self) -> list[tuple[VirtualMachine, VmDowntime]]:
+        """Return the VMs that have run in this night and don't now, each with its downtime."""
+        lasting = {downtime.vm: downtime for downtime in self.night.downtimes if downtime.ended_ms is None}
+        return [(vm, lasting[vm.guid.lower()]) for vm in self.record.vms if vm.guid.lower() in lasting]

@@ -14,8 +14,10 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.results.watched_night import OUT_OF_SERVICE, Turn, TurnPhase
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.following.drained_vms import DrainedVms
-from hvgui.real_cluster.following.night.checklist import restart_conditions, return_conditions, unmet_sentences
+from hvgui.real_cluster.following.night.checklist import first_obstacle, unmet_sentences
 from hvgui.real_cluster.following.night.look import NightLook
+from hvgui.real_cluster.following.night.restart_checklist import restart_conditions
+from hvgui.real_cluster.following.night.return_checklist import return_conditions
 
 _SAME_BOOT_MS = 60_000
 """A boot is known from an uptime, which a slow answer shifts. No server restarts twice in this time."""
@@ -162,7 +164,8 @@ def _was_drained_in_vain(turn: Turn, look: NightLook, _watch: TurnWatch) -> Turn
     if is_maintained or not _can_be_judged(turn, look):
         return None
     idle_drains_ms = (*turn.idle_drains_ms, turn.began_ms or 0)
-    return Turn(turn.time_ms, turn.node, turn.updates_before, idle_drains_ms=idle_drains_ms)
+    again = Turn(turn.time_ms, turn.node, turn.updates_before, links_down_before=turn.links_down_before)
+    return replace(again, idle_drains_ms=idle_drains_ms)
 
 
 def _is_repaired(turn: Turn, look: NightLook, _watch: TurnWatch) -> Turn | None:
@@ -225,9 +228,11 @@ def _with_state_before(turn: Turn, look: NightLook) -> Turn:
         return turn
     if turn.vms is not None and look.now_ms - turn.time_ms > _UNSENT_MS:
         turn = replace(turn, vms=None)
-    if turn.updates_before is None and (polled.booted_ms or look.now_ms) < look.night.plan.time_ms:
+    if (polled.booted_ms or look.now_ms) >= look.night.plan.time_ms:
+        return turn  # It may have had its updates unseen.
+    if turn.updates_before is None:
         turn = replace(turn, updates_before=look.updates_of(turn.node))
-    return turn
+    return replace(turn, links_down_before=look.links_down(turn.node))
 
 
 def _is_ready_to_restart(turn: Turn, look: NightLook) -> bool:
@@ -235,7 +240,7 @@ def _is_ready_to_restart(turn: Turn, look: NightLook) -> bool:
     polled = look.polled(turn.node)
     if polled.state is not NodeState.PAUSED or (polled.booted_ms or 0) > turn.in_service_ms:
         return False
-    return all(condition.is_met for condition in restart_conditions(look, turn))
+    return first_obstacle(restart_conditions(look, turn)) is None
 
 
 def _new_updates(turn: Turn, look: NightLook) -> tuple[str, ...] | None:

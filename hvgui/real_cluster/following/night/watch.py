@@ -81,7 +81,10 @@ class NightWatch:
         self._record([plan])
         self._add([Decision(plan.time_ms, plan.user, "Begin the night")])
         look = self._required_look()
-        self._add(replace(turn, updates_before=look.updates_of(turn.node)) for turn in look.night.turns)
+        self._add(
+            replace(turn, updates_before=look.updates_of(turn.node), links_down_before=look.links_down(turn.node))
+            for turn in look.night.turns
+        )
 
     def waive_restart(self, node: str, user: str) -> None:
         """Note that a drained node needs no restart. Raises LabError."""
@@ -215,8 +218,8 @@ def _last_answer_ms(before: LightReading | None) -> int:
 
 
 def _needs_only_polls(turn: Turn) -> bool:
-    is_installing = turn.phase is TurnPhase.UPDATING and turn.ready_ms is not None
-    return is_installing or turn.phase in (TurnPhase.DRAINING, TurnPhase.RESTARTING, TurnPhase.RETURNING)
+    """While updates are installed, another node may lose a path or a drive, which no poll shows."""
+    return turn.phase in (TurnPhase.DRAINING, TurnPhase.RESTARTING, TurnPhase.RETURNING)
 
 
 def _end_of(look: NightLook) -> NightEnd | None:

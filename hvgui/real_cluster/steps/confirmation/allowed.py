@@ -158,7 +158,7 @@ def _unknown_folder_problems(problems: Sequence[Problem]) -> Iterator[Problem]:
 
 
 def _silent_node_problems(request: Request, cluster: Cluster) -> Iterator[Problem]:
-    involved = kind_for(request).nodes_of(request, cluster)
+    involved = kind_for(request).needed_nodes(request, cluster)
     for node_id in sorted(involved):
         node = cluster.nodes.get(node_id)
         if node is None:

@@ -37,6 +37,7 @@ from hvgui.real_cluster.steps.confirmation.allowed import is_sequence, objection
 from hvgui.real_cluster.steps.confirmation.cautions import other_migrations_warning
 from hvgui.real_cluster.steps.confirmation.difference.changes import RehearsedStep, find_differences
 from hvgui.real_cluster.steps.confirmation.difference.duration import StepDuration, duration_in
+from hvgui.real_cluster.steps.confirmation.without_failback import after_failed_rehearsal, failback_in
 from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing, has_row, kind_for, kind_of
 from hvgui.real_cluster.steps.kinds.kind import StepTrial
 from hvgui.real_cluster.steps.kinds.vm_rows import LOST_FOR_GOOD
@@ -163,7 +164,14 @@ def proposal_from_state(
     world = saved_world.restore(data)
     if is_sequence(requests):
         return _rehearse_sequence(world, requests, values)
-    return _rehearse(world, requests, values, drained_vms or {})
+    try:
+        return _rehearse(world, requests, values, drained_vms or {})
+    except LabError:
+        if (failback := failback_in(requests)) is None:
+            raise
+    world = saved_world.restore(data)
+    plain = after_failed_rehearsal(failback, world.cluster)
+    return replace(_rehearse(world, (plain.request,), values, {}), news=(plain.remark,))
 
 
 def _rehearse_sequence(world: World, requests: tuple[Request, ...], values: Mapping[str, str]) -> StepProposal:

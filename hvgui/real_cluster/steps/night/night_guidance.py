@@ -7,15 +7,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.watched_night import Turn, TurnPhase
 from hvgui.cluster.results.watched_night_text import clock_time, updates_phrase
 from hvgui.real_cluster.following.night.alarms import why_late
-from hvgui.real_cluster.following.night.checklist import (
-    ChecklistItem,
-    ItemState,
-    restart_conditions,
-    return_conditions,
-    unmet_sentences,
-)
+from hvgui.real_cluster.following.night.checklist import ChecklistItem, ItemState, first_obstacle, unmet_sentences
 from hvgui.real_cluster.following.night.look import NightLook
+from hvgui.real_cluster.following.night.restart_checklist import restart_conditions
+from hvgui.real_cluster.following.night.return_checklist import CHECK_HYPER_V, return_conditions
 from hvgui.real_cluster.steps.night.drain_checklist import drain_conditions, why_repair_is_awaited
+from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 
 
@@ -53,6 +50,12 @@ class Guidance(NamedTuple):
     of_next: Checklist | None = None
     step: OfferedStep | None = None
 
+    @property
+    def offered_starts(self) -> tuple[Request, ...]:
+        """Return the starts of the VMs that were stopped for a restart, and are still off."""
+        conditions = self.of_next.conditions if self.of_next else ()
+        return tuple(step for condition in conditions for step in condition.offered_steps)
+
 
 def guidance_of(look: NightLook) -> Guidance:
     """Return what to do at the last poll."""
@@ -62,7 +65,7 @@ def guidance_of(look: NightLook) -> Guidance:
         name = coming[0].node
         of_next = Checklist(f"Before {name} is drained", drain_conditions(look, name))
         if (node := look.node(name)) is not None:
-            drain = OfferedStep(name, DrainNode(node.id), _first_obstacle(of_next.conditions))
+            drain = OfferedStep(name, DrainNode(node.id), _why_held_back(of_next.conditions))
     if turn is not None and turn.is_out:
         instruction, of_present = _while_out(look, turn)
         guidance = Guidance(instruction, of_present, of_next, _resume(look, turn))
@@ -75,12 +78,21 @@ def guidance_of(look: NightLook) -> Guidance:
     if not look.reading.cluster_answers:
         return _without_connection(guidance)
     if turn is not None and (late := why_late(look, turn)):
-        return guidance._replace(instruction=guidance.instruction._replace(reason=late, rating=Rating.WARNING))
+        instruction = guidance.instruction
+        # Lateness must not hide a fault, least of all one that speaks against a restart.
+        reason = f"{instruction.reason} {late}" if instruction.rating is Rating.WARNING else late
+        return guidance._replace(instruction=instruction._replace(reason=reason, rating=Rating.WARNING))
     return guidance
 
 
-def _first_obstacle(conditions: list[ChecklistItem]) -> str:
-    return next((condition.why_not for condition in conditions if condition.state is ItemState.AWAITED), "")
+def _why_held_back(conditions: list[ChecklistItem]) -> str:
+    obstacle = first_obstacle(conditions)
+    return "" if obstacle is None else obstacle.why_not
+
+
+def _holding_back(sentence: str, obstacle: ChecklistItem) -> Instruction:
+    rating = Rating.WARNING if obstacle.state is ItemState.FAULT else Rating.IN_PROGRESS
+    return Instruction(sentence, obstacle.why_not, rating)
 
 
 def _resume(look: NightLook, turn: Turn) -> OfferedStep | None:
@@ -88,7 +100,7 @@ def _resume(look: NightLook, turn: Turn) -> OfferedStep | None:
     if node is None:
         return None
     why_not = "" if node.state is NodeState.PAUSED else f"Can't resume {node.name} because it is {node.state_text}."
-    is_due = turn.phase is TurnPhase.CHECKING and not _first_obstacle(return_conditions(look, turn))
+    is_due = turn.phase is TurnPhase.CHECKING and not _why_held_back(return_conditions(look, turn))
     return OfferedStep(node.name, ResumeNode(node.id, failback=look.night.plan.moves_back), why_not, is_due)
 
 
@@ -100,7 +112,7 @@ def _without_connection(guidance: Guidance) -> Guidance:
 
 
 def _before_drain(turn: Turn, conditions: list[ChecklistItem]) -> Instruction:
-    if obstacle := _first_obstacle(conditions):
+    if obstacle := _why_held_back(conditions):
         return Instruction(f"Wait before you drain {turn.node}", obstacle)
     if warnings := unmet_sentences(conditions):
         return Instruction(f"Drain {turn.node}", warnings[0], Rating.WARNING)
@@ -112,22 +124,29 @@ def _before_drain(turn: Turn, conditions: list[ChecklistItem]) -> Instruction:
 def _while_out(look: NightLook, turn: Turn) -> tuple[Instruction, Checklist]:
     name = turn.node
     to_restart = Checklist(f"Before {name} restarts", restart_conditions(look, turn))
-    why_not_restart = unmet_sentences(to_restart.conditions)
     if turn.phase is TurnPhase.DRAINING:
-        return _while_draining(look, turn, why_not_restart), to_restart
+        return _while_draining(look, turn, unmet_sentences(to_restart.conditions)), to_restart
     conditions = return_conditions(look, turn)
     to_return = Checklist(f"Before {name} returns", [*_was_ready(look, turn), *conditions])
     is_restarting = turn.phase is TurnPhase.RESTARTING
     if look.polled(name).state is not NodeState.PAUSED or (is_restarting and not look.answers(name)):
-        left_ms = turn.last_left_ms
-        since = "" if left_ms is None else f"It left the cluster at {clock_time(look.moment, left_ms)}."
-        return Instruction(f"Wait until {name} is back", since), to_return
+        return Instruction(f"Wait until {name} is back", _where_it_is(look, turn)), to_return
     is_pending = any(condition.asks_for_restart for condition in conditions)
-    if turn.phase is TurnPhase.CHECKING and not is_pending:
+    if turn.checked_from_ms is not None and not is_pending:
         return _before_resume(turn, conditions), to_return
-    if why_not_restart:
-        return Instruction(f"Don't restart {name} yet", why_not_restart[0]), to_restart
-    return _for_restart(look, turn, is_pending=is_pending), to_return
+    if (obstacle := first_obstacle(to_restart.conditions)) is not None:
+        return _holding_back(f"Don't restart {name} yet", obstacle), to_restart
+    instruction = _for_restart(look, turn, is_pending=is_pending)
+    if instruction.asks_for_restart and (warnings := unmet_sentences(to_restart.conditions)):
+        return instruction._replace(reason=warnings[0], rating=Rating.WARNING), to_restart
+    return instruction, to_return
+
+
+def _where_it_is(look: NightLook, turn: Turn) -> str:
+    if look.polled(turn.node).state is NodeState.PAUSED:
+        return f"It has joined the cluster, but its Hyper-V doesn't answer yet. If that lasts: {CHECK_HYPER_V}"
+    left_ms = turn.last_left_ms
+    return "" if left_ms is None else f"It left the cluster at {clock_time(look.moment, left_ms)}."
 
 
 def _for_restart(look: NightLook, turn: Turn, *, is_pending: bool) -> Instruction:
@@ -143,9 +162,10 @@ def _for_restart(look: NightLook, turn: Turn, *, is_pending: bool) -> Instructio
 
 
 def _before_resume(turn: Turn, conditions: list[ChecklistItem]) -> Instruction:
-    if obstacle := _first_obstacle(conditions):
-        return Instruction(f"Wait before you resume {turn.node}", obstacle)
-    if warnings := unmet_sentences(conditions):
+    obstacle = first_obstacle(conditions)
+    if obstacle is not None and obstacle.state is ItemState.AWAITED:
+        return Instruction(f"Wait before you resume {turn.node}", obstacle.why_not)
+    if warnings := unmet_sentences(conditions if obstacle is None else [obstacle]):
         return Instruction(f"Check {turn.node} before you resume it", warnings[0], Rating.WARNING)
     return Instruction(f"Resume {turn.node}", f"It has {updates_phrase(turn)}.")
 

@@ -198,3 +198,19 @@ def test_any_damage_gives_a_lab_that_runs(tmp_path: Path) -> None:
         lab = Lab(imported(record, tmp_path, damage).record)
         lab.until(2.0)
         assert lab.world.cluster.pool.nodes[0] == NodeId(0)
+
+
+@pytest.mark.parametrize(
+    ("last_drive", "partly"),
+    [
+        ({}, ()),
+        ({"OperationalStatus": ["OK"]}, (NODE1,)),
+        ({"OperationalStatus": ["Starting Maintenance Mode", "OK"]}, (NODE1,)),
+        ({"OperationalStatus": ["OK"], "Usage": "Retired"}, ()),
+    ],
+)
+def test_maintenance_mode_is_whole_if_all_drives_but_retired_ones_are_in_it(last_drive, partly, tmp_path: Path) -> None:
+    record = pool_record(4)
+    record = replace(record, pool=replace(record.pool, in_maintenance=(NODE1,)))
+    pool = imported(record, tmp_path, lambda inventory: inventory["physicalDisks"][5].update(last_drive)).record.pool
+    assert (pool.in_maintenance, pool.partly_in_maintenance) == ((NODE1,), partly)

@@ -305,6 +305,16 @@ def test_unhealthy_cluster_loses_no_node(first: str, sentence: str, night: Rehea
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize(("node", "is_restarted"), [("NODE1", True), ("NODE3", False)])
+def test_lost_path_of_the_drained_node_only_warns(real: MockCluster, node: str, *, is_restarted: bool) -> None:
+    found = lab(PatchNodes((NODE1,), offline_seconds=1.0, failback=False))
+    lose_path = f"$Real.quirks.withoutPath = '{node}'"
+    real.begin(found.before, found.script.replace("-Drain -Wait", f"-Drain -Wait; {lose_path}"), found.profile)
+    run = real.run()
+    assert (RESTART in run.commands, f"is in redirected access on {node}." in run.said) == (is_restarted, True)
+
+
+@pytest.mark.thorough
 def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, breaks=NAME)
     assert (run.code, run.commands) == (1, [DRAIN])

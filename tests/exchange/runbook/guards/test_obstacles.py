@@ -274,6 +274,7 @@ def _codes_in(path):
 @pytest.mark.checklist
 def test_every_obstacle_has_a_row():
     sources = [path for path in Path(runbook.__file__).parent.rglob("*.py") if b"Obstacle(" in path.read_bytes()]
-    made = {code for path in sources for code in _codes_in(path)}
+    # A restart is no request. Its table is in the tests of the patch night.
+    made = {code for path in sources if path.name != "restart_guards.py" for code in _codes_in(path)}
     in_table = {code for case in TABLE for code, _, _ in case.values[-1]}
     assert made == in_table, "Give the obstacle a row in TABLE, and one for a state that doesn't raise it."

@@ -14,6 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.watched_night import TurnPhase
 from hvgui.cluster.results.watched_night_text import loose_ends, standing_sentence
 from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.exchange.reports.watched_night_report import watched_night_report
 from hvgui.lab.attention.told import Told
 from hvgui.lab.daily.morning import morning_of
@@ -23,10 +24,12 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.night.checklist import ItemState
 from hvgui.real_cluster.following.night.repair_watch import RepairWatch
 from hvgui.real_cluster.practice.played_restarts import UPDATES
+from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.membership import StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode, drained_vms
 from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance
+from hvgui.requests.storage.sans import FailPath
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from tests.harness.real_cluster.patch_night import NightCluster
 
@@ -61,8 +64,8 @@ def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> N
     first, second, _ = cluster.names
     cluster.drain(0)
     assert standing_sentence(cluster.night) == f"Patch night: {first} is drained, and 0 of 3 nodes are done."
-    assert states(cluster.guidance.of_present)["It has restarted"] is ItemState.AWAITED
-    assert states(cluster.guidance.of_present)["No restart is pending"] is ItemState.LATER
+    assert states(cluster.guidance.of_present)["It hasn't restarted"] is ItemState.AWAITED
+    assert states(cluster.guidance.of_present)["Whether a restart is pending"] is ItemState.LATER
     with pytest.raises(LabError, match="in the patch night"):
         cluster.prepare(DrainNode(1))
     assert not cluster.guidance.step.is_due
@@ -108,7 +111,7 @@ def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -
     cluster.until_phase(0, TurnPhase.UPDATING)
     cluster.simulated.pending_restarts.add(0)
     cluster.decide(lambda watch: watch.waive_restart(name, "ann"))
-    assert states(cluster.guidance.of_present)["No restart is pending"] is ItemState.AWAITED, "It's read first."
+    assert states(cluster.guidance.of_present)["Whether a restart is pending"] is ItemState.AWAITED
     cluster.until_it_says(f"Restart {name}")
     assert not cluster.guidance.step.why_not, "Resume stays available."
     cluster.confirm()
@@ -246,3 +249,72 @@ def test_night_that_ends_early_leaves_a_report_times_and_a_line_for_the_morning(
     telling = telling_of(morning, Told(), cluster.simulated.now_ms)
     assert "2 of 3 nodes are done" in telling.report.patch_night.text
     assert telling_of(morning, telling.if_delivered, cluster.simulated.now_ms).report.patch_night is None
+
+
+def texts_of(proposal) -> str:
+    return " ".join(remark.text for remark in proposal.news)
+
+
+@pytest.mark.extended
+def test_path_that_another_node_loses_during_the_updates_is_found_unasked(begin: Begin) -> None:
+    cluster = begin()
+    cluster.drain(0)
+    assert cluster.simulated.apply(FailPath(1, 0)).accepted
+    cluster.read(3, seconds=50)
+    instruction = cluster.guidance.instruction
+    assert (instruction.sentence, instruction.rating) == (f"Don't restart {cluster.names[0]} yet", Rating.WARNING)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("was_down_before", [False, True])
+def test_node_without_a_network_is_resumed_without_its_vms(begin: Begin, *, was_down_before: bool) -> None:
+    record = record_of()
+    network = record.vms[0].adapters[0].network
+    links = tuple(replace(link, up=not was_down_before or link.key != (0, network)) for link in record.links)
+    vms = tuple(vm for vm in record.vms if vm.owner != 0 or not was_down_before)
+    cluster = begin(replace(record, links=links, vms=vms))
+    name = cluster.names[0]
+    cluster.drain(0)
+    cluster.restarts.begin(name)
+    cluster.until_it_says(f"Wait until {name} is back")
+    cluster.simulated.apply(CutLink(0, network))
+    if was_down_before:
+        cluster.until_it_says(f"Resume {name}")
+        return
+    cluster.until_it_says(f"Check {name} before you resume it")
+    assert not cluster.guidance.step.is_due
+    said = texts_of(cluster.confirm())
+    assert f"without failback, because its VMs can't all return. {record.networks[network].name}" in said
+    assert cluster.applied[-1] == ResumeNode(0)
+    cluster.until_phase(0, TurnPhase.DONE)
+
+
+@pytest.mark.extended
+def test_node_whose_hyper_v_is_silent_is_not_due_but_can_be_resumed(begin: Begin) -> None:
+    cluster = begin()
+    name = cluster.names[0]
+    cluster.drain(0)
+    cluster.restarts.begin(name)
+    cluster.until_it_says(f"Resume {name}")
+    cluster.simulated.silence(name)
+    cluster.until_it_says(f"Wait before you resume {name}")
+    assert f"can't all return. {name} doesn't answer" in texts_of(cluster.confirm())
+    assert cluster.applied[-1] == ResumeNode(0)
+    assert cluster.settle().state is RealStepState.DONE
+
+
+@pytest.mark.extended
+def test_vm_that_was_stopped_for_a_restart_makes_the_next_drain_amber(begin: Begin) -> None:
+    record = record_of()
+    vm = next(vm for vm in record.vms if vm.owner == 0)
+    cluster = begin(replace(record, vms=tuple(replace(one, highly_available=one is not vm) for one in record.vms)))
+    cluster.simulated.apply(TurnOffVm(vm.id))
+    cluster.read()
+    assert not cluster.guidance.offered_starts, "Its node has yet to restart."
+    cluster.patch(0)
+    guidance = cluster.guidance
+    assert (guidance.instruction.sentence, guidance.instruction.rating) == (f"Drain {cluster.names[1]}", Rating.WARNING)
+    assert f"{vm.name} was stopped for a restart, and is still off." in texts_of(cluster.prepare(guidance.step.request))
+    cluster.send(cluster.prepare(guidance.offered_starts))
+    cluster.until(lambda: not cluster.guidance.offered_starts)
+    assert cluster.guidance.instruction.rating is not Rating.WARNING

@@ -93,7 +93,7 @@ AZURE = changed("nodes", 0, installation=replace(RECORD.nodes[0].installation, s
         (DRAIN, silent(0), "no-answer"),
         (DRAIN, changed("nodes", 0, state=NodeState.DOWN), ""),
         (ASKED["memory"], changed("nodes", 0, state=NodeState.JOINING), "no-answer"),
-        (ResumeNode(2), silent(2, PAUSED), "no-answer"),
+        (ResumeNode(2), silent(2, PAUSED), ""),
         (ResumeNode(2), silent(0, PAUSED), ""),
         (ResumeNode(2, failback=True), silent(0, PAUSED), "no-answer"),
         (MIGRATE, changed("vms", 1, guid="none"), "unread"),

@@ -15,6 +15,7 @@ from hvgui.real_cluster.steps.night.night_guidance import Checklist
 _SIGNS: dict[ItemState, tuple[Tone, str, str]] = {
     ItemState.MET: (Rating.GOOD, "circle-check", "Met"),
     ItemState.AWAITED: (Rating.IN_PROGRESS, "clock", "Waiting"),
+    ItemState.FAULT: (Rating.BAD, "circle-x", "Not met"),
     ItemState.WARNING: (Rating.WARNING, "alert-triangle", "Warning"),
     ItemState.UNREAD: (Rating.WARNING, "help", "Not read"),
     ItemState.LATER: (Ink.MUTED, "circle", "Checked later"),

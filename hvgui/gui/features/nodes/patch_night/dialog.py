@@ -77,7 +77,8 @@ class NightDialog(GraphDialog):
         area = PictureArea(holder)
         area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         play = self._play_restart if isinstance(session.source, PracticeSource) else None
-        super().__init__(context.parent, NightPage(self._bridge.name, self._waive_restart, play), area, _FORM_WIDTH)
+        page = NightPage(self._bridge.name, self._waive_restart, self._ask_for_starts, play)
+        super().__init__(context.parent, page, area, _FORM_WIDTH)
         self._add_buttons()
         self.lay_out(self.buttons)
         self._bridge.frame_arrived.connect(self.redraw_soon)
@@ -170,6 +171,10 @@ class NightDialog(GraphDialog):
         step = None if self.guidance is None else self.guidance.step
         if step is not None and not self._why_not(step):
             self._bridge.want_step(step.request)
+
+    def _ask_for_starts(self) -> None:
+        if self.guidance is not None and (starts := self.guidance.offered_starts):
+            self._bridge.want_step(starts[0], companions=starts[1:])
 
     def _change(self, change: Callable[[NightWatch], None]) -> None:
         self._bridge.follow(self._session.change_night(change), self._on_changed)

@@ -9,7 +9,7 @@ from hvgui.cluster.results.watched_night import TurnPhase, WatchedNight
 from hvgui.cluster.results.watched_night_text import doubts_about, minutes_between, updates_phrase
 from hvgui.gui.features.nodes.patch_night.checklist_view import ChecklistView
 from hvgui.gui.style.layout_items import add_layout
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, push_button, spring, with_name
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.real_cluster.following.night.checklist import ChecklistItem, ItemState
@@ -21,7 +21,9 @@ _INDENT = 24
 class NightPage(Page):
     """Shows a `Guidance`, or the result of each node once the night is over."""
 
-    def __init__(self, cluster: str, waive: Callable[[], None], play: Callable[[], None] | None) -> None:
+    def __init__(
+        self, cluster: str, waive: Callable[[], None], start: Callable[[], None], play: Callable[[], None] | None
+    ) -> None:
         """`play`: only the practice cluster has it."""
         super().__init__(tr("Patch night: {cluster}", cluster=cluster), "patch night")
         self._can_play = play is not None
@@ -29,6 +31,8 @@ class NightPage(Page):
         self.of_next = ChecklistView(self, "next conditions")
         self.no_restart = link_button(tr("It &needs no restart"), "needs no restart", waive)
         self.no_restart.setToolTip(tr("Goes on to the checks without a restart. The record notes that you said so."))
+        self.start_vms = link_button("", "start stopped vms", start)
+        self.start_vms.setToolTip(tr("Asks you to confirm the start of what was stopped for a restart."))
         self.play = push_button(tr("Play the res&tart"), "play restart", play, self)
         self.is_late = with_name(QCheckBox(tr("The node comes back &late"), self), "comes back late")
         self.is_late.setToolTip(tr("It stays off until hvgui has called it late, which takes a while."))
@@ -38,6 +42,7 @@ class NightPage(Page):
         add_layout(self.column, hbox(self.play, spring(), margins=0))
         self.column.addWidget(self.is_late)
         self.column.addWidget(self.of_next)
+        add_layout(self.column, hbox(self.start_vms, spring(), margins=(_INDENT, 0, 0, 0)))
         self.column.addWidget(self._note)
         self.column.addStretch(1)
 
@@ -50,6 +55,9 @@ class NightPage(Page):
         self.of_next.setContentsMargins(0, 12 if is_out else 0, 0, 0)
         is_updating = turn is not None and turn.phase is TurnPhase.UPDATING
         self.no_restart.setVisible(is_out and is_updating)
+        start_count = 0 if guidance is None else len(guidance.offered_starts)
+        self.start_vms.setText(counted(start_count, "St&art the stopped VM...", "St&art the {count} stopped VMs..."))
+        self.start_vms.setVisible(start_count > 0)
         for control in (self.play, self.is_late):
             control.setVisible(is_out and self._can_play)
         asks = guidance is not None and guidance.instruction.asks_for_restart
