@@ -4023,7 +4023,8 @@ function Write-OnlyVms {
 # The state of Cluster-Aware Updating. Its query can fail while nodes restart, and the script of a drain asks again.
 function Get-UpdateRun {
     try {
-        $run = ClusterAwareUpdating\Get-CauRun -ClusterName $clusterAddress -WarningAction SilentlyContinue
+        # The details of a run can follow its state.
+        $run = @(ClusterAwareUpdating\Get-CauRun -ClusterName $clusterAddress -WarningAction SilentlyContinue)[0]
     }
     catch {
         return $null

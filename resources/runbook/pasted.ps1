@@ -26,6 +26,16 @@ function Write-Advice([string] $Text) { Write-Host "Warning: $Text" }
 
 function Get-OrIgnore([string] $Name) { ", or add '$Name' to `$Ignore" }
 
+function Confirm-Clear([string] $Subject, [scriptblock] $Check, [switch] $AtStart) {
+    # A block has no preflight, so this stops it. -AtStart: only before its first drain, which may itself leave faults.
+    if (Test-Ignored $Subject) { return }
+    $stops = -not ($AtStart -and $noted["checked $Subject"])
+    $noted["checked $Subject"] = $true
+    $findings = @(& $Check)
+    if ($findings -and $stops) { throw "$($findings -join ' ') See to that first$(Get-OrIgnore $Subject)." }
+    foreach ($finding in $findings) { Write-Advice $finding }
+}
+
 function Save-Progress { }
 
 function Confirm-Window { }

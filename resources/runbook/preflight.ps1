@@ -19,6 +19,12 @@ function Test-Ready([string] $Subject, [scriptblock] $Check, [switch] $Always, [
     }
 }
 
+function Confirm-Clear([string] $Subject, [scriptblock] $Check, [switch] $AtStart) {
+    # A check of the preflight, repeated before a drain. The preflight or a confirmation has decided, so it only warns.
+    if ($isSearchDone -or (Test-Ignored $Subject)) { return }
+    foreach ($finding in @(& $Check)) { Write-Advice $finding }
+}
+
 function Add-Failure([string] $Subject, [string] $Text) {
     if ($script:failures -contains $Text) { return }
     $script:failures += $Text

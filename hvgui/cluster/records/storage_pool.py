@@ -68,6 +68,8 @@ class Drive(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     warning: str = ""
     """What Windows reports of a drive that still works, such as `Predictive Failure`. It stays until the drive is
     replaced."""
+    is_intact: bool = False
+    """Whether a retired drive still works. An administrator may have retired it, or Windows for its latency."""
 
     @property
     def key(self) -> DriveKey:

@@ -151,12 +151,16 @@ def _cause(cluster: Cluster, luns: list[LunId]) -> str:
     all_repairs = (repair for volume in cluster.pool.volumes for repair in volume.repairs)
     replaced = working & {(repair.node, repair.drive) for repair in all_repairs if repair.is_rebuild}
     new = [drive_name(cluster, key) for key in keys if key in replaced]
-    failed = [drive_name(cluster, key) for key in keys if key[1] and key not in replaced]
+    intact = {drive.key for drive in cluster.pool.drives if drive.is_intact}
+    retired = [drive_name(cluster, key) for key in keys if key in intact]
+    failed = [drive_name(cluster, key) for key in keys if key[1] and key not in replaced | intact]
     clauses = []
     if nodes:
         clauses.append(counted(len(nodes), "{names} was away", "{names} were away", names=listed(nodes)))
     if failed:
         clauses.append(counted(len(failed), "{name} failed", "{count} drives failed", name=failed[0]))
+    if retired:
+        clauses.append(counted(len(retired), "{name} was retired", "{count} drives were retired", name=retired[0]))
     if new:
         clauses.append(counted(len(new), "{name} was replaced", "{count} drives were replaced", name=new[0]))
     if any(node not in cluster.nodes for node, _ in keys):

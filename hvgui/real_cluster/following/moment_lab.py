@@ -20,6 +20,7 @@ from hvgui.lab.importing.post_import import with_read_memory
 from hvgui.lab.importing.watched_past import with_past
 from hvgui.lab.incidents.imported_logs import with_logged_faults
 from hvgui.real_cluster.following.clock import with_first_day
+from hvgui.real_cluster.following.left_out_jobs import with_jobs_as_busy_vms
 
 
 class MomentSimulation:
@@ -59,7 +60,7 @@ def record_for_lab(
     moment = record.calendar.moment(time_ns if local_ns is None else local_ns)
     if moment is not None:
         record = with_first_day(record, moment.date())
-    record = with_causes(_without_work(with_past(record, None)))
+    record = with_causes(_without_work(with_jobs_as_busy_vms(with_past(record, None))))
     record = with_logged_faults(with_read_memory(record))
     record = with_ongoing_failure(with_running_timers(record, time_ns), fates or {})
     return with_health(without_silence_of(record, fates or ()))

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health, Resiliency
 from hvgui.cluster.results.severity import Urgency, critical_if
@@ -22,6 +24,12 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 def weak_drive_findings(cluster: Cluster, _effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on drives with a warning. The pool needs them most while any node is out."""
     return (weak_drive(cluster, drive) for drive in weak_drives(cluster))
+
+
+_RETIRED_ADVICE = (
+    "Find out why first, because Windows also retires drives for their latency or for lost contact. "
+    "Then replace it, or return a capacity drive with Set-PhysicalDisk -Usage AutoSelect."
+)
 
 
 def weak_drives(cluster: Cluster) -> list[Drive]:
@@ -50,7 +58,7 @@ def weak_drive(cluster: Cluster, drive: Drive, repair_seconds: float | None = No
 
 
 def failed_drives(cluster: Cluster) -> Iterator[tuple[Drive, HealthFinding]]:
-    """Yield the drives that have failed, each with its finding. They're critical until the volumes are healthy."""
+    """Yield each failed or retired drive with its finding, which is critical until the volumes are healthy."""
     failed = [
         drive for drive in cluster.pool.drives if drive.state is not DriveState.OK and drive.node in cluster.nodes
     ]
@@ -66,8 +74,10 @@ def failed_drives(cluster: Cluster) -> Iterator[tuple[Drive, HealthFinding]]:
     else:
         consequence = "The pool has no room left to rebuild another drive."
     for drive in failed:
-        title = f"{capitalized(drive_name(cluster, drive.key))} has failed"
-        yield drive, drive_finding(cluster, drive, title, consequence, is_critical=is_degraded)
+        name = drive_name(cluster, drive.key)
+        title = f"{capitalized(name)} {'is retired' if drive.is_intact else 'has failed'}"
+        finding = drive_finding(cluster, drive, title, consequence, is_critical=is_degraded)
+        yield drive, replace(finding, fix=HealthFix(_RETIRED_ADVICE)) if drive.is_intact else finding
 
 
 def drive_finding(cluster: Cluster, drive: Drive, title: str, consequence: str, *, is_critical: bool) -> HealthFinding:

@@ -24,7 +24,7 @@ NOVEMBER, DECEMBER = INVENTORIES / "november.json", INVENTORIES / "december.json
 IN_DECEMBER = [
     "Node HV03 now has the update KB5046615.",
     "Volume CSV1 is 900 GB fuller, with 4.38 TB of 7 TB used.",
-    "Drive 4 of HV02 has failed and was retired.",
+    "Drive 4 of HV02 was retired.",
     "VM SQL02 has 160 GB of memory instead of 128 GB of memory.",
     *(f"VM NEW0{number} was added." for number in range(1, 7)),
     "VM TEST20 was removed.",

@@ -78,7 +78,10 @@ def fail_drive(world: World, request: FailDrive) -> None:
 def restore_drive(world: World, request: RestoreDrive) -> None:
     """Bring a drive back with its data."""
     _put_and_log(
-        world, replace(_drive(world, request), state=DriveState.OK, failed_ns=None), "drive-restored", "works again"
+        world,
+        replace(_drive(world, request), state=DriveState.OK, failed_ns=None, is_intact=False),
+        "drive-restored",
+        "works again",
     )
 
 
@@ -88,7 +91,7 @@ def replace_drive(world: World, request: ReplaceDrive) -> None:
     drive = _drive(world, request)
     if drive.state is not DriveState.RETIRED:
         lose_data(world, drive)
-    new = replace(drive, state=DriveState.OK, failed_ns=None, serial="", warning="")
+    new = replace(drive, state=DriveState.OK, failed_ns=None, serial="", warning="", is_intact=False)
     _put_and_log(world, new, "drive-replaced", "was replaced")
 
 

@@ -254,7 +254,7 @@ def _drive_state(old: _Facts, new: _Facts) -> ChangeWords:
         return ChangeWords(before, new.get("warning") or label(now), "works again")
     if now is DriveState.FAILED:
         return ChangeWords(before, label(now), "has failed")
-    return ChangeWords(before, "failed and retired", "has failed and was retired")
+    return ChangeWords(before, label(now), "was retired")
 
 
 def _warning(old: _Facts, new: _Facts) -> ChangeWords:

@@ -238,9 +238,9 @@ class _PoolReader:
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))
         if warning:
             self._findings.fault("pool", f"The state of {name} is '{warning}'.")
-        return Drive(
-            node, number, media or Media.HDD, size, usage == "cache", state, model=model, serial=serial, warning=warning
-        )
+        drive = Drive(node, number, media or Media.HDD, size, usage == "cache", state)
+        is_intact = state is DriveState.RETIRED and _works(entry)
+        return replace(drive, model=model, serial=serial, warning=warning, is_intact=is_intact)
 
     def _state(self, entry: PsObject, node: NodeId, name: str) -> DriveState:
         """Return whether a drive works. The drives of a node that is down are expected to return with it."""
@@ -478,6 +478,14 @@ def _with_retired_caches(drives: list[Drive]) -> list[Drive]:
     return [replace(drive, is_cache=drive.is_cache or drive.media in cache_media) for drive in drives]
 
 
+def _works(drive: PsObject) -> bool:
+    """Return whether Windows says that a drive works. A warning or maintenance mode explains why it isn't healthy."""
+    states = {enumerations.DRIVE_STATUS.get(word, "failed") for word in _status_words(drive)}
+    if states <= {"works"}:
+        return drive.one_of(enumerations.STORAGE_IS_HEALTHY, "HealthStatus") is True
+    return states <= {"works", "weak", "maintenance"}
+
+
 def _status_words(drive: PsObject) -> list[str]:
     """Return the parts of a drive's OperationalStatus, in lower case without blanks."""
     return [word.replace(" ", "").lower() for text in drive.names("OperationalStatus") for word in text.split(",")]
@@ -583,7 +591,7 @@ def pool_sections(cluster: Cluster) -> dict[str, Value]:
 
 def _physical_disk(cluster: Cluster, drive: Drive, *, is_away: bool) -> dict[str, Value]:
     status: list[Value] = ["In Maintenance Mode"] if drive.node in cluster.pool.in_maintenance else []
-    if drive.state is not DriveState.OK:
+    if drive.state is not DriveState.OK and not drive.is_intact:
         status.append("IO Error" if is_away else "Lost Communication")
     elif is_away and not status:
         status.append("Lost Communication")

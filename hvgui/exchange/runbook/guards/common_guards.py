@@ -35,6 +35,8 @@ from hvgui.requests.core.request import node_name
 from hvgui.requests.storage import pool
 
 _ONLINE = (VmState.RUNNING, VmState.PAUSED, VmState.PAUSED_CRITICAL, VmState.STARTING, VmState.RESTORING)
+_HEALTH_FAULTS_FROM = 10
+"""The functional level of 2019, which added `Get-HealthFault`."""
 Expected = str | int | bool | list[str]
 SUBSYSTEM = f"Get-StorageSubSystem -CimSession $Cluster {pool.OF_THE_CLUSTER}"
 VM_TYPE = "Get-ClusterResourceType -Name 'Virtual Machine'"
@@ -186,6 +188,11 @@ def offline_disks(cluster: Cluster) -> str:
     offline = (volume.lun for volume in cluster.volumes.values() if volume.state is VolumeState.OFFLINE)
     names = quoted_list(lun_name(cluster, lun) for lun in offline)
     return f" -Offline {names}" if names else ""
+
+
+def lists_pool_faults(cluster: Cluster) -> bool:
+    """Return whether there is a pool whose Health Service a script can ask."""
+    return cluster.pool.exists and cluster.profile.functional_level >= _HEALTH_FAULTS_FROM
 
 
 def pool_is_repaired(cluster: Cluster, *, is_paused: bool = False) -> tuple[str, ...]:

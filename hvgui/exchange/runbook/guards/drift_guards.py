@@ -1,6 +1,7 @@
 """The guards that nobody has changed what a step is about to overwrite or lose. They find its VM in `$vm`.
 
 They compare the values that were read, or that an earlier step has written. A value that the lab assumes has none.
+A continued runbook makes them again, except those whose value the first attempt of the same step can have changed.
 """
 
 import re
@@ -60,13 +61,14 @@ def drift_guards(request: Request, cluster: Cluster) -> list[Guard]:
         return []
     if not has_id(cluster, vm) or not cluster.nodes[vm.owner].is_up:
         return []
-    guards = [_only_at_first(guard) for guard in _COMPARISONS.of(request, cluster, vm)]
+    guards = list(_COMPARISONS.of(request, cluster, vm))
     return [Guard(vm_into_variable(cluster, vm)), *guards] if guards else []
 
 
-def _only_at_first(guard: Guard) -> Guard:
-    """The first attempt of a runbook may have changed the value that is compared."""
-    return guard._replace(line=on_first_attempt(guard.line)) if guard.compared else guard
+def _own(guard: Guard, *, instead: str = "") -> Guard:
+    """Return the comparison of a value that its own step changes. A repeated step skips it, or checks `instead`."""
+    line = on_first_attempt(guard.line)
+    return guard._replace(line=f"{line} else {{ {instead} }}" if instead else line)
 
 
 def _same(subject: str, reading: str, expected: Expected, how: str = "") -> Guard:
@@ -87,7 +89,7 @@ def _has_old_settings(request: Request, cluster: Cluster, vm: VirtualMachine) ->
     for key, line in setting_guards(cluster, vm).items():
         is_read = key == "name" or (key in ENTERABLE and not is_assumed(cluster, key, vm))
         if is_read and new.get(key) != line:
-            yield Guard(line, compared=f"The setting {key} of {vm.name}")
+            yield _own(Guard(line, compared=f"The setting {key} of {vm.name}"))
 
 
 @_COMPARISONS.register(settings.SetDvdDrive)
@@ -97,7 +99,7 @@ def _has_old_discs(request: Request, cluster: Cluster, vm: VirtualMachine) -> It
         new_lines = disc_guards(new, (vm, new))
         for path, line in disc_guards(vm, (vm, new)).items():
             if new_lines[path] != line:
-                yield Guard(line, compared=f"The disc {path}")
+                yield _own(Guard(line, compared=f"The disc {path}"))
 
 
 def words_of_notes(notes: str) -> str:
@@ -110,13 +112,13 @@ def _has_old_notes(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> 
     # Nothing marks notes as unread, but every reading that has the checkpoints has them too.
     if (vm.notes or vm.reported.are_checkpoints_read) and len(vm.notes) < LONGEST_NOTE:
         real = f"""(("$($vm.Notes)" -replace {quoted(_BETWEEN_WORDS)}, ' ').Trim())"""
-        yield _same(f"The text of the notes of {vm.name}", real, words_of_notes(vm.notes), "-Exact")
+        yield _own(_same(f"The text of the notes of {vm.name}", real, words_of_notes(vm.notes), "-Exact"))
 
 
 @_COMPARISONS.register(SetFailoverPolicy)
 def _has_old_priority(request: SetFailoverPolicy, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     if vm.highly_available and request.priority not in (None, vm.priority) and not is_assumed(cluster, "priority", vm):
-        yield _same(f"The priority of {vm.name}", f"({get_role(cluster, vm.id)}).Priority", int(vm.priority))
+        yield _own(_same(f"The priority of {vm.name}", f"({get_role(cluster, vm.id)}).Priority", int(vm.priority)))
 
 
 @_COMPARISONS.register(ExpandDisk)
@@ -124,7 +126,7 @@ def _has_old_size(request: ExpandDisk, cluster: Cluster, _vm: VirtualMachine) ->
     disk = request.disk(cluster)
     if disk is not None and disk.path and source_of(cluster, Input.DISK_SIZES, disk).is_known:
         file = f"(Open-DiskFile $vm.ComputerName ({get_drive('$vm', disk.slot)}).Path)"
-        yield _same(f"The size of {disk.name}", f"{file}.Size", disk.size_bytes)
+        yield _own(_same(f"The size of {disk.name}", f"{file}.Size", disk.size_bytes))
 
 
 # Network adapters
@@ -134,7 +136,7 @@ def _has_old_size(request: ExpandDisk, cluster: Cluster, _vm: VirtualMachine) ->
 def _has_old_adapter_count(_request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     if _are_known(cluster, vm, Topic.VM_ADAPTERS):
         subject = f"The number of network adapters of {vm.name}"
-        yield _same(subject, "@($vm | Get-VMNetworkAdapter).Count", len(vm.adapters))
+        yield _own(_same(subject, "@($vm | Get-VMNetworkAdapter).Count", len(vm.adapters)))
 
 
 def _adapter_with_id(request: SetAdapter | RemoveAdapter, vm: VirtualMachine) -> NetworkAdapter | None:
@@ -151,7 +153,8 @@ def _real_adapter(adapter: NetworkAdapter) -> str:
 def _has_old_switch(request: SetAdapter | RemoveAdapter, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     if adapter := _adapter_with_id(request, vm):
         real = f"{_real_adapter(adapter)}.SwitchName"
-        yield _same(f"The switch of {adapter.name}", real, switch_name(cluster, adapter))
+        same = _same(f"The switch of {adapter.name}", real, switch_name(cluster, adapter))
+        yield _own(same) if isinstance(request, SetAdapter) and request.switch is not None else same
 
 
 @_COMPARISONS.register(SetAdapter)
@@ -165,7 +168,8 @@ def _has_old_vlan(request: SetAdapter, _cluster: Cluster, vm: VirtualMachine) ->
     if adapter.vlan or not (reported.trunk_vlans or reported.private_vlans):
         setting = f"{_real_adapter(adapter)}.VlanSetting"
         yield _same(f"The VLAN mode of {adapter.name}", f"{setting}.OperationMode", ["Untagged", "Access"], "-OneOf")
-        yield _same(f"The VLAN of {adapter.name}", f"([int] {setting}.AccessVlanId)", adapter.vlan)
+        same = _same(f"The VLAN of {adapter.name}", f"([int] {setting}.AccessVlanId)", adapter.vlan)
+        yield same if request.vlan is None else _own(same)
 
 
 # Checkpoints and resets
@@ -177,35 +181,65 @@ def _has_no_new_namesake(request: TakeSnapshot, cluster: Cluster, vm: VirtualMac
     if name and not source_of(cluster, Topic.CHECKPOINTS, vm).has_failed:
         count = sum(checkpoint.name.casefold() == name.casefold() for checkpoint in shown(vm.snapshots))
         namesakes = f"@({_CHECKPOINTS} | Where-Object {{ $_.Name -eq {quoted(name)} }}).Count"
-        yield _same(f"The number of checkpoints '{name}'", namesakes, count)
+        yield _own(_same(f"The number of checkpoints '{name}'", namesakes, count))
 
 
 @_COMPARISONS.register(DeleteSnapshot, ApplySnapshot, RevertVm)
-def _has_old_checkpoints(_request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
+def _has_old_checkpoints(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     """Whoever takes, deletes or applies a checkpoint changes what is lost."""
     if not _are_known(cluster, vm, Topic.CHECKPOINTS) or source_of(cluster, RecordFact.CHECKPOINT_LIST, vm).is_guess:
         return
     checkpoints = list(shown(vm.snapshots))
-    yield _same(f"The number of checkpoints of {vm.name}", f"@({_CHECKPOINTS}).Count", len(checkpoints))
+    may_go = _may_be_removed(request, vm)
+    takes_one = isinstance(request, ApplySnapshot) and request.takes_first
+    count = _same(f"The number of checkpoints of {vm.name}", f"@({_CHECKPOINTS}).Count", len(checkpoints))
     ids = [checkpoint.guid for checkpoint in checkpoints if checkpoint.guid]
     # Only the real cluster knows the ID of a checkpoint that an earlier step has taken.
     names = [checkpoint.name for checkpoint in checkpoints if not checkpoint.guid]
     identity = "[string] $_.Id"
     if names:
         identity = f"if (@({quoted_list(ids)}) -contains $_.Id) {{ {identity} }} else {{ $_.Name }}"
-    if not any(map(has_made_up_name, checkpoints)):
-        subject = f"The list of the checkpoints of {vm.name}"
-        yield _same(subject, each_of(_CHECKPOINTS, identity), [*ids, *names], "-AnyOrder")
+    listed = each_of(_CHECKPOINTS, identity)
+    same_list = _same(f"The list of the checkpoints of {vm.name}", listed, [*ids, *names], "-AnyOrder")
+    has_list = not any(map(has_made_up_name, checkpoints))
+    if may_go or takes_one:
+        yield _own(count, instead=_has_no_other_checkpoints(vm, listed, may_go, takes_one=takes_one))
+    else:
+        yield count
+    if has_list:
+        yield _own(same_list) if may_go or takes_one else same_list
     base = shown_base(vm.snapshots, vm.current_snapshot)
     if base is None or base.guid:
-        yield Guard(base_id_guard(vm), compared=f"The checkpoint that {vm.name} is based on")
+        same_base = Guard(base_id_guard(vm), compared=f"The checkpoint that {vm.name} is based on")
+        changes_base = isinstance(request, ApplySnapshot) or (base is not None and base.id in may_go)
+        yield _own(same_base) if changes_base else same_base
+
+
+def _may_be_removed(request: Request, vm: VirtualMachine) -> frozenset[int]:
+    """Return the checkpoints that a step may remove. One that stops its VM can end an automatic checkpoint."""
+    if isinstance(request, DeleteSnapshot):
+        is_there = any(checkpoint.id == request.snapshot for checkpoint in vm.snapshots)
+        return request.deleted_ids(vm) if is_there else frozenset()
+    return frozenset(checkpoint.id for checkpoint in shown(vm.snapshots) if checkpoint.is_automatic)
+
+
+def _has_no_other_checkpoints(vm: VirtualMachine, listed: str, may_go: frozenset[int], *, takes_one: bool) -> str:
+    """Return the guard that the checkpoints only differ by what an attempt of the step may have done."""
+    checkpoints = list(shown(vm.snapshots))
+    named = [checkpoint for checkpoint in checkpoints if not has_made_up_name(checkpoint)]
+    known = quoted_list(checkpoint.guid or checkpoint.name for checkpoint in named)
+    kept = quoted_list(checkpoint.guid or checkpoint.name for checkpoint in named if checkpoint.id not in may_go)
+    new_count = len(checkpoints) - len(named) + takes_one
+    return f"Assert-Checkpoints {quoted(vm.name)} {listed} -Known @({known}) -Kept @({kept}) -MostOthers {new_count}"
 
 
 @_COMPARISONS.register(StartVm)
 def _is_still_saved(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     """A start from off has risks of its own, such as that for the disks that build on the VM's."""
     if vm.state is VmState.SAVED:
-        yield _same(f"The state of {vm.name}", "$vm.State", "Saved")
+        subject = f"The state of {vm.name}"
+        on_its_way = value_is(subject, "$vm.State", ["Saved", "Starting", "Running"], "-OneOf")
+        yield _own(_same(subject, "$vm.State", "Saved"), instead=on_its_way)
 
 
 @_COMPARISONS.register(ResetVm)

@@ -23,8 +23,6 @@ from hvgui.requests.checks.storage.pool_checks import unhealthy_problems
 from hvgui.requests.core.powershell import indented, is_2012, is_2016, quoted, quoted_list
 from hvgui.requests.core.request import node_name
 
-_HEALTH_FAULTS_FROM = 10
-"""The functional level of 2019, which added `Get-HealthFault`."""
 _ANY_LATER_BUILD = 99_999
 _STATES = {NodeState.UP: "Up", NodeState.PAUSED: "Paused"}
 
@@ -116,7 +114,7 @@ def _pool(cluster: Cluster) -> Iterator[str]:
     yield _guard("Pool", switch, f"Test-Pool{common_guards.offline_disks(cluster)}")
     nodes = quoted_list(node_name(cluster, node) for node in cluster.pool.nodes)
     yield _guard("Pool", switch, f"Test-FaultDomains {nodes}")
-    if cluster.profile.functional_level >= _HEALTH_FAULTS_FROM:
+    if common_guards.lists_pool_faults(cluster):
         yield _guard("Faults", switch, "Test-HealthFaults")
 
 

@@ -181,7 +181,7 @@ def batch_drain_step(
         unattended_commands(run),
         lines_of(before),
         (*are_drained(cluster, nodes), *offline, *in_maintenance, still_online),
-        patience_minutes=60,
+        patience_minutes=drain_guards.DRAIN_MINUTES,
         takes_node_out=True,
         drains=node_names(cluster, nodes),
         left_behind=tuple(line for stop in stops.values() for line in left_behind_by(stop, cluster)),

@@ -163,7 +163,8 @@ def _find_drive_looks(cluster: Cluster) -> dict[DriveKey, Look]:
 
     def state_of(drive: Drive) -> _State:
         if drive.state is not DriveState.OK:
-            return tr("Failed" if drive.state is DriveState.FAILED else "Retired"), Rating.BAD
+            rating = Rating.WARNING if drive.is_intact else Rating.BAD
+            return tr("Failed" if drive.state is DriveState.FAILED else "Retired"), rating
         if drive.node in pool.in_maintenance:
             return tr("Suspended"), Rating.WARNING
         if drive.node in away:

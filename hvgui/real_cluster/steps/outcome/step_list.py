@@ -58,6 +58,7 @@ _SENTENCES = {
 _STALLED = "It showed no progress, so hvgui has stopped waiting, which canceled nothing. Check the result yourself."
 _UNWATCHED_ENDS = (StepCause.STOPPED_WAITING, StepCause.READ_TOO_LATE, StepCause.SETTINGS_UNREAD)
 _MAX_NAMED_STEPS = 20
+_MAX_SCRIPT_WARNINGS = 5
 _MAY_BE_HALF_DONE = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT)
 
 
@@ -331,6 +332,7 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         if self.state is RealStepState.DONE:
             yield kind.confirmed_text
             yield kind.describe_remainder(self.sent.goal)
+            yield from _warnings_of_script(self.end.output)
         else:
             yield _describe_cause(self.end)
         if self.end.error and self.state is RealStepState.DONE:
@@ -380,6 +382,12 @@ def _joined(sentences: Iterable[str]) -> str:
 
 def _as_one_line(error: str) -> str:
     return one_line(" ".join(error.split()))
+
+
+def _warnings_of_script(output: str) -> list[str]:
+    """Return what `Write-Advice` has printed: findings that didn't stop the step."""
+    lines = (line.strip() for line in output.splitlines())
+    return list(dict.fromkeys(line for line in lines if line.startswith("Warning: ")))[:_MAX_SCRIPT_WARNINGS]
 
 
 def _answer_text(answer: StepAnswer | None) -> str:

@@ -114,7 +114,7 @@ def offline_cause(
         names = list_names(
             [drive_name(cluster, drive.key) for drive in pool.drives if drive.state is DriveState.RETIRED]
         )
-        return OfflineCause(f"the pool's quorum lacks {names}, which failed", f"Replace {names}.")
+        return OfflineCause(f"the pool's quorum lacks {names}", f"Replace {names}.")
     if not has_data(repaired, intact, loss):
         return OfflineCause("too few copies are left", "Give the volumes more resiliency.", is_by_design=True)
     if pool_quorum(repaired, loss, has_witness=True).has_quorum:
@@ -165,15 +165,20 @@ def _remedy(cluster: Cluster) -> str:
     if outage.nodes:
         return f"Bring {plural(len(outage.nodes), 'the node', 'the nodes')} back, and wait for the repair."
     if not has_room_for_repair(cluster.pool):
-        return "Replace the failed drive, and wait for the repair."
+        return f"Replace the {_lost_drive_noun(cluster)}, and wait for the repair."
     if outage.drives or progress.seconds_left == inf:
-        has_lost_drive = any(drive.state is not DriveState.OK for drive in cluster.pool.drives)
+        has_lost_drive = any(drive.state is not DriveState.OK and not drive.is_intact for drive in cluster.pool.drives)
         start = " It begins when the drive is replaced, or 15 minutes after it failed." if has_lost_drive else ""
         return f"Wait for the repair.{start}"
     left = format_bytes(progress.total_bytes - progress.done_bytes)
     return (
         f"Wait for the repair, which has {left} left and takes about {format_seconds(rounded(progress.seconds_left))}."
     )
+
+
+def _lost_drive_noun(cluster: Cluster) -> str:
+    lost = [drive for drive in cluster.pool.drives if drive.state is not DriveState.OK]
+    return "retired drive" if lost and all(drive.is_intact for drive in lost) else "failed drive"
 
 
 def rounded(seconds: float) -> float:

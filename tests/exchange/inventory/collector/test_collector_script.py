@@ -414,7 +414,11 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
 @needs_powershell
 @pytest.mark.parametrize(
     ("answer", "state"),
-    [("'RunFailed'", UpdateRun.FAILED), ("@{ RunId = 1 }", UpdateRun.RUNNING), ("throw 'No answer.'", None)],
+    [
+        ("'RunFailed', @{ RunId = 1 }", UpdateRun.FAILED),
+        ("@{ RunId = 1 }", UpdateRun.RUNNING),
+        ("throw 'No answer.'", None),
+    ],
 )
 def test_followed_cluster_is_asked_for_its_update_run(tmp_path: Path, answer: str, state: UpdateRun | None) -> None:
     path = tmp_path / "updated.json"

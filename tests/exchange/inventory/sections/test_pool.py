@@ -21,6 +21,7 @@ from hvgui.exchange.inventory.comparing.changes import changes_between
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.requests.findings.drives import failed_drives
 from hvgui.requests.verdicts.assessment import assess
 from tests.harness.engine.engine_world import NODE1, NODE2, Lab
 from tests.harness.engine.pool_labs import pool_record
@@ -214,3 +215,20 @@ def test_maintenance_mode_is_whole_if_all_drives_but_retired_ones_are_in_it(last
     record = replace(record, pool=replace(record.pool, in_maintenance=(NODE1,)))
     pool = imported(record, tmp_path, lambda inventory: inventory["physicalDisks"][5].update(last_drive)).record.pool
     assert (pool.in_maintenance, pool.partly_in_maintenance) == ((NODE1,), partly)
+
+
+@pytest.mark.parametrize(
+    ("health_status", "status", "predicate"),
+    [
+        ("Healthy", "OK", "is retired"),
+        ("Warning", "Abnormal Latency", "is retired"),
+        ("Warning", "Lost Communication", "has failed"),
+        ("Unhealthy", "OK", "has failed"),
+    ],
+)
+def test_retired_drive_has_only_failed_if_windows_says_so(health_status, status, predicate, tmp_path: Path) -> None:
+    retired = {"Usage": "Retired", "HealthStatus": health_status, "OperationalStatus": [status]}
+    record = imported(pool_record(4), tmp_path, lambda inventory: inventory["physicalDisks"][0].update(retired)).record
+    ((_, finding),) = failed_drives(Cluster(record))
+    assert finding.title == f"Drive 1 of NODE1 {predicate}"
+    assert imported(record, tmp_path).record.pool.drives == record.pool.drives

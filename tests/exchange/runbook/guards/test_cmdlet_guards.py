@@ -64,7 +64,7 @@ _REASONS = {
     "It's only named in advice, or in an instruction for a person.": """
         Add-ClusterDisk Add-PartitionAccessPath Add-VMHostAssignableDevice Add-WindowsFeature Disable-CauClusterRole
         Disable-NetAdapter Enable-NetAdapter Enable-VMMigration Format-Volume Initialize-Disk Install-WindowsFeature
-        Convert-VHD Invoke-CauRun
+        Convert-VHD Invoke-CauRun Set-PhysicalDisk
         Merge-VHD New-Partition New-VMResourcePool Register-IscsiSession Remove-Partition Remove-PartitionAccessPath
         Repair-Volume Set-Disk Set-ItemProperty Set-Partition Set-VHD Stop-Job Stop-Process
     """,
