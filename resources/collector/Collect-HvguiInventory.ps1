@@ -1366,6 +1366,7 @@ function Get-VmContext {
         HasPartitions = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)
         HasTpms = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)
         HasFibreChannel = [bool] (Get-Command -Name Hyper-V\Get-VMFibreChannelHba -ErrorAction SilentlyContinue)
+        HasBootOrders = [bool] (Get-Command -Name Hyper-V\Get-VMBios -ErrorAction SilentlyContinue)
         HasControllers = [bool] (Get-Command -Name Hyper-V\Get-VMScsiController -ErrorAction SilentlyContinue)
         BackupTimes = Get-BackupTimes $Node
         GuestSystems = Get-GuestSystems $Node
@@ -1374,11 +1375,35 @@ function Get-VmContext {
     }
 }
 
+# The devices of a BIOS, or the kind of each entry of a firmware. The paths of the guest's loaders aren't written.
+function Get-BootOrder {
+    param([string] $Node, $Vm)
+    if ($Vm.Generation -ne 2) {
+        $bios = Get-FirstOf (Get-VmParts $Node 'Hyper-V\Get-VMBios' $Vm)
+        return $bios.StartupOrder | Where-Object { $null -ne $_ } | ForEach-Object { [string] $_ }
+    }
+    $firmware = Get-FirstOf (Get-VmParts $Node 'Hyper-V\Get-VMFirmware' $Vm)
+    foreach ($entry in @($firmware.BootOrder | Where-Object { $null -ne $_ })) {
+        if ($entry.Device.PSObject.TypeNames -match 'DvdDrive$') {
+            'DvdDrive'
+        }
+        elseif ([string] $entry.BootType -eq 'Drive') {
+            'HardDiskDrive'
+        }
+        else {
+            [string] $entry.BootType
+        }
+    }
+}
+
 function Add-VmDevices {
     param([string] $Node, $Vm, $Table, $Context)
     $Table['DvdDrives'] = @(foreach ($disc in (Get-VmParts $Node 'Hyper-V\Get-VMDvdDrive' $Vm)) {
         Get-Fields $disc @('Path', 'ControllerType', 'ControllerNumber', 'ControllerLocation')
     })
+    if ($Context['HasBootOrders']) {
+        $Table['BootOrder'] = @(Get-BootOrder $Node $Vm)
+    }
     if ($Context['HasControllers']) {
         $Table['ScsiControllers'] = (Get-VmParts $Node 'Hyper-V\Get-VMScsiController' $Vm).Count
     }

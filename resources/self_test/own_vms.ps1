@@ -84,6 +84,16 @@ function Get-DiskFacts($Drive) {
     }
 }
 
+function Get-BootEntry($VM) {
+    # By the device's ID, so that this also tests how the collector and the step tell a DVD drive.
+    $dvds = @(Hyper-V\Get-VMDvdDrive -VM $VM | ForEach-Object { "$($_.Id)" })
+    foreach ($entry in @((Hyper-V\Get-VMFirmware -VM $VM).BootOrder | Where-Object { $_ })) {
+        if ($entry.Device -and $dvds -contains "$($entry.Device.Id)") { 'DvdDrive' }
+        elseif ("$($entry.BootType)" -eq 'Network') { 'Network' }
+        else { 'HardDiskDrive' }
+    }
+}
+
 function Get-OwnVMFacts {
     $facts = foreach ($vm in @(Get-OwnVM)) {
         $memory = Hyper-V\Get-VMMemory -VM $vm
@@ -96,6 +106,7 @@ function Get-OwnVMFacts {
             is_dynamic = [bool] $memory.DynamicMemoryEnabled; startup_bytes = [long] $memory.Startup
             minimum_bytes = [long] $memory.Minimum; maximum_bytes = [long] $memory.Maximum
             start_action = "$($vm.AutomaticStartAction)"; start_delay_seconds = [int] $vm.AutomaticStartDelay
+            checkpoint_type = "$($vm.CheckpointType)"; boot_entries = @(Get-BootEntry $vm)
             vlans = @($adapters | ForEach-Object { [int] $_.VlanSetting.AccessVlanId })
             connected_adapters = @($adapters | Where-Object { $_.SwitchName }).Count
             discs = @(Hyper-V\Get-VMDvdDrive -VM $vm | Where-Object { $_.Path }).Count

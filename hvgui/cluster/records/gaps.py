@@ -446,6 +446,7 @@ class RecordFact(enum.Enum):
     DVD_SLOTS = "locations of the DVD drives"
     SCSI_CONTROLLERS = "number of SCSI controllers"
     NESTING = "setting for nested virtualization"
+    BOOT_ORDER = "boot order"
     MEMORY_STATUS = "memory status"
     GUEST_SYSTEM = "operating system"
     VM_ID = "ID"

@@ -10,7 +10,7 @@ from ipaddress import ip_address
 
 import msgspec
 
-from hvgui.cluster.records.vm_settings import IntegrationService
+from hvgui.cluster.records.vm_settings import IntegrationService, StartDevice
 
 _MAX_ADDRESSES = 64
 
@@ -68,6 +68,9 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     role: RoleReport = RoleReport()
     has_tpm: bool = False
     """Whether a virtual TPM was read, even if its guardians weren't."""
+    is_boot_order_read: bool = False
+    unlisted_boot_devices: tuple[StartDevice, ...] = ()
+    """The kinds of devices that a VM of generation 2 had, but without an entry in its boot order."""
 
 
 NOTHING_REPORTED = GuestReport()

@@ -36,6 +36,7 @@ from hvgui.exchange.inventory.gaps_and_faults.writing import gap_sections
 from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_table
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
 from hvgui.exchange.inventory.sections.base_images import images_table
+from hvgui.exchange.inventory.sections.boot_orders import boot_order_table
 from hvgui.exchange.inventory.sections.checkpoint_files import kept_parents_table
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table
 from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
@@ -505,6 +506,7 @@ def _vm(record: ClusterRecord, cluster: Cluster, vm: VirtualMachine) -> dict[str
         **vm_settings_table(vm),
         **storage_pause_table(vm),
         **_version_and_checkpoint_type(vm),
+        **boot_order_table(vm),
         **devices_table(vm),
         **host_needs_table(vm),
         **vm_hardware_table(vm),

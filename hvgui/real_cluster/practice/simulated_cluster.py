@@ -21,6 +21,7 @@ from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, d
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, quorum_status
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.rules.vms.roles import role_mates
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
@@ -44,12 +45,14 @@ from hvgui.exchange.recording.live_readings import (
 from hvgui.lab.incidents.simulated_logs.node_logs import SimulatedNodeLogs
 from hvgui.lab.incidents.simulated_logs.writer import WindowsLogWriter
 from hvgui.real_cluster.practice.simulated_jobs import SimulatedJobs
+from hvgui.requests.core.entered_values import is_assumed
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import AddAdapter
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import ResetVm
+from hvgui.requests.vms.settings import checkpoint_type
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
 DEFAULT_START_MS = 1_793_610_000_000
@@ -65,6 +68,9 @@ class SimulatedCluster:
         self, record: ClusterRecord, seed: int = 0, start_ms: int = DEFAULT_START_MS, utc_offset_minutes: int = 0
     ) -> None:
         self.world = new_world(replace(record, vms=tuple(map(_with_adapter_ids, record.vms))), seed)
+        unread = (vm.id for vm in record.vms if not vm.reported.is_boot_order_read)
+        self._unread_boot_orders = frozenset(unread if is_imported(self.world.cluster) else ())
+        """The VMs whose inventory lacked that. The order that they have in the simulation is only assumed."""
         self.backed_up_vms: set[VmId] = set()
         """The VMs that a backup is working on. Their first checkpoint is that of the backup."""
         self.pending_restarts: set[NodeId] = set()
@@ -293,7 +299,12 @@ class SimulatedCluster:
         state = VmState.RUNNING if self._seems_online(vm) else vm.state
         if vm.id in self.backed_up_vms:
             vm = replace(vm, protection=replace(vm.protection, is_backing_up=True))
-        reported = replace(vm.reported, are_checkpoints_read=True)
+        cluster = self.world.cluster
+        if cluster.profile.features.production_checkpoints and not is_assumed(cluster, "checkpoints", vm):
+            vm = replace(vm, checkpoints=checkpoint_type(cluster, vm))  # Windows also lists the default.
+        reported = replace(
+            vm.reported, are_checkpoints_read=True, is_boot_order_read=vm.id not in self._unread_boot_orders
+        )
         return replace(_with_adapter_ids(vm), reported=reported, state=state, snapshots=snapshots)
 
     def _listed_checkpoint(self, vm: VirtualMachine, checkpoint: Snapshot) -> Snapshot:

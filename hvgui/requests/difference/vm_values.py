@@ -11,7 +11,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.snapshots import Snapshot, shown
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk
-from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vm_settings import NetworkAdapter, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import switch_name
@@ -20,6 +20,7 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import GIB, MIB, format_seconds
 from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.vms.settings import checkpoint_type
 
 
 class ChangeSubject(enum.Enum):
@@ -83,21 +84,21 @@ def list_vm_values(cluster: Cluster, vm: VirtualMachine) -> Iterator[VmValue]:
     yield VmValue(ChangeSubject.OTHER_SETTINGS, "Automatic stop action", capitalized(label(vm.automatic.stop)), "stop")
     yield VmValue(ChangeSubject.OTHER_SETTINGS, "SCSI controllers", str(vm.scsi_controller_count), "scsi")
     yield VmValue(ChangeSubject.OTHER_SETTINGS, "Notes", vm.notes or "None", "notes")
-    yield from _list_rare_values(vm)
+    yield from _list_rare_values(cluster, vm)
     if vm.dvd_slots is not None:
         yield VmValue(
             ChangeSubject.DVD, "Locations of DVD drives", _join(map(slot_text, vm.dvd_slots)) or "None", "slots"
         )
 
 
-def _list_rare_values(vm: VirtualMachine) -> Iterator[VmValue]:
-    """Yield the settings that only a checkpoint changes together with others."""
+def _list_rare_values(cluster: Cluster, vm: VirtualMachine) -> Iterator[VmValue]:
+    """Yield the settings that have no subject of their own."""
     pause = "Default" if vm.storage_pause_seconds is None else format_seconds(vm.storage_pause_seconds)
     texts = {
-        "Startup order": ", ".join(map(label, vm.start_order)) or "Default",
+        "Boot order": capitalized(", ".join(map(label, start_order_of(vm.generation, vm.start_order)))),
         "Nested virtualization": _format_switch(bool(vm.allows_nesting)),
         "Integration services that are off": _join(service.value for service in vm.services_off) or "None",
-        "Checkpoint type": "Default" if vm.checkpoints is None else capitalized(label(vm.checkpoints)),
+        "Checkpoint type": capitalized(label(checkpoint_type(cluster, vm))),
         "Automatic checkpoints": _format_switch(bool(vm.automatic_checkpoints)),
         "Pause without storage": pause,
         "Devices of its node": _join(device.name for device in vm.devices) or "None",

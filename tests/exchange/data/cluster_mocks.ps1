@@ -186,6 +186,12 @@ function Get-VHD($Path, $ComputerName) {
     }
 }
 function Get-VMDvdDrive($VM) { New-Part $VM @{ Path = $null; ControllerType = 'SCSI'; ControllerNumber = 1; ControllerLocation = 0 } }
+function Get-VMBios($VM) { New-Part $VM @{ StartupOrder = 'IDE', 'CD', 'LegacyNetworkAdapter', 'Floppy' } }
+function Get-VMFirmware($VM) {
+    $disk, $dvd = 'HardDiskDrive', 'DvdDrive' | ForEach-Object { [pscustomobject] @{ PSTypeName = "Microsoft.HyperV.PowerShell.$_" } }
+    $entries = @{ BootType = 'Network' }, @{ BootType = 'File'; FirmwarePath = '\EFI\secret.efi' }, @{ BootType = 'Drive'; Device = $dvd }, @{ BootType = 'Drive'; Device = $disk }
+    New-Part $VM @{ BootOrder = $entries }
+}
 function Get-VMScsiController($VM) { foreach ($number in 0, 1) { New-Part $VM @{ ControllerNumber = $number } } }
 function Get-VMHostNumaNode($ComputerName) { foreach ($number in 0, 1) { New-Answer @{ MemoryTotal = 32768; ProcessorsAvailability = @(0) * 20 } } }
 function Get-VMIntegrationService($VM) { New-Part $VM @{ Name = 'Heartbeat'; Enabled = $true; PrimaryOperationalStatus = 'Ok' }; New-Part $VM @{ Name = 'VSS'; Id = 'Microsoft:A1\5CED1297-4598-4915-A5FC-AD21BB4D02A4'; Enabled = $true; PrimaryOperationalStatus = $(if ($env:OFFICE_RECENT) { 'NoContact' } else { 'Ok' }) }; New-Part $VM @{ Name = 'Synchronisation date/heure'; Id = 'Microsoft:A1\2497F4DE-E9FA-4204-80E4-4B75C46419C0'; Enabled = $false } }

@@ -345,6 +345,8 @@ FAILURES: dict[str, Failure] = {
     "Get-VMProcessor": _of_vms("Get-VMProcessor", Processor={}),
     "Get-VMHardDiskDrive": _of_vms("Get-VMHardDiskDrive", HardDrives=[]),
     "Get-VMDvdDrive": _of_vms("Get-VMDvdDrive", DvdDrives=[]),
+    "Get-VMBios": _of_vms("Get-VMBios", BootOrder=[]),
+    "Get-VMFirmware": _of_vms("Get-VMFirmware", BootOrder=[]),
     "Get-VMScsiController": _of_vms("Get-VMScsiController", ScsiControllers=0),
     ": Get-VMHostNumaNode": _of_hosts("Get-VMHostNumaNode", NumaNodes=[]),
     ": guest addresses": _on_hosts("guest addresses", "vms", "IPAddresses"),

@@ -259,8 +259,22 @@ filter Move-VMStorage($DestinationStoragePath) {
         Set-Value $one @{ ConfigurationLocation = $path; SnapshotFileLocation = $path; SmartPagingFilePath = $path }
     }
 }
-filter Set-VMFirmware($BootOrder) { Edit-VM Set-VMFirmware $_ { Set-Value $one @{ BootIds = @($BootOrder.Id) } } }
-filter Get-VMFirmware { @{ BootOrder = @((Get-Fresh $_).BootIds | ForEach-Object { @{ Device = @{ Id = $_ } } }) } }
+function Get-BootEntries($One) {
+    # Hyper-V gives each new device an entry at the end. BootIds has the order that was set.
+    $entries = @(
+        foreach ($drive in $One.HardDrives) { @{ BootType = 'Drive'; Device = [pscustomobject] @{ PSTypeName = 'HardDiskDrive'; Id = $drive.Id } } }
+        foreach ($adapter in $One.NetworkAdapters) { @{ BootType = 'Network'; Device = [pscustomobject] @{ PSTypeName = 'VMNetworkAdapter'; Id = $adapter.Id } } }
+        foreach ($drive in $One.DvdDrives) { @{ BootType = 'Drive'; Device = [pscustomobject] @{ PSTypeName = 'DvdDrive'; Id = $drive.Id } } }
+    )
+    foreach ($id in $One.BootIds) { $entries.Where({ $_.Device.Id -eq $id }) }
+    $entries.Where({ $One.BootIds -notcontains $_.Device.Id })
+}
+filter Set-VMFirmware($BootOrder) {
+    $ids = @($BootOrder | ForEach-Object { if ($_.BootType) { $_.Device.Id } else { $_.Id } })
+    Edit-VM Set-VMFirmware $_ { Set-Value $one @{ BootIds = $ids } }
+}
+filter Get-VMFirmware($VM) { @{ BootOrder = @(Get-BootEntries (Get-Fresh ($_, $VM))) } }
+filter Get-VMBios($VM) { @{ StartupOrder = 'CD', 'IDE', 'LegacyNetworkAdapter', 'Floppy' } }
 filter Enable-VMIntegrationService {
     $id = $_.Id
     Edit-VM Enable-VMIntegrationService $_ { $one.IntegrationServices | Where-Object { $_.Id -eq $id } | ForEach-Object { $_.Enabled = $true } }

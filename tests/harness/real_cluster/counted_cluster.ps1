@@ -109,6 +109,8 @@ function Get-VMHostPartitionableGpu { Count Get-VMHostPartitionableGpu }
 function Get-VMMemory($VM) { Parts Get-VMMemory $VM @{ Startup = 8GB } }
 function Get-VMProcessor($VM) { Parts Get-VMProcessor $VM @{ Count = 4 } }
 function Get-VMDvdDrive($VM) { Parts Get-VMDvdDrive $VM }
+function Get-VMBios($VM) { Parts Get-VMBios $VM @{ StartupOrder = 'CD', 'IDE', 'LegacyNetworkAdapter', 'Floppy' } }
+function Get-VMFirmware($VM) { Parts Get-VMFirmware $VM @{ BootOrder = @(@{ BootType = 'File' }) } }
 function Get-VMScsiController($VM) { Parts Get-VMScsiController $VM @{ ControllerNumber = 0 } }
 function Get-VMIntegrationService($VM) { Parts Get-VMIntegrationService $VM }
 function Get-VMNetworkAdapter($VM) { Parts Get-VMNetworkAdapter $VM @{ Name = 'LAN'; VlanSetting = @{ OperationMode = 'Trunk'; NativeVlanId = 5; AllowedVlanIdList = 20..22 } } }

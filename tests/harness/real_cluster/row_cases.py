@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.records.vm_settings import StartAction
+from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, start_order_of
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
@@ -21,7 +21,14 @@ from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
-from hvgui.requests.vms.settings import RenameVm, SetAutomaticActions, SetDvdDrive, SetNotes
+from hvgui.requests.vms.settings import (
+    RenameVm,
+    SetAutomaticActions,
+    SetCheckpointType,
+    SetDvdDrive,
+    SetNotes,
+    SetStartOrder,
+)
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
 ISO = "\\\\files\\iso\\O'Neil $(1) [2].iso"
@@ -110,6 +117,17 @@ CASES = {
         lambda vm: SetAutomaticActions(vm.id, StartAction.ALWAYS, 30, vm.automatic.stop),
         "Set-VM",
         lambda vm, _: vm.automatic.start is StartAction.ALWAYS,
+    ),
+    Kind.BOOT_ORDER: RowCase(
+        lambda vm: SetStartOrder(vm.id, start_order_of(vm.generation, ())[::-1]),
+        "Set-VMBios",
+        lambda vm, _: vm.start_order == start_order_of(vm.generation, ())[::-1],
+        (_off,),
+    ),
+    Kind.CHECKPOINT_TYPE: RowCase(
+        lambda vm: SetCheckpointType(vm.id, CheckpointType.STANDARD),
+        "Set-VM",
+        lambda vm, _: vm.checkpoints is CheckpointType.STANDARD,
     ),
     Kind.RENAME: RowCase(lambda vm: RenameVm(vm.id, NEW_NAME), "Rename-VM", lambda vm, _: vm.name == NEW_NAME),
     Kind.NOTES: RowCase(
@@ -202,6 +220,18 @@ VARIANTS = {
         Kind.INSERT_ISO,
         has_result=lambda vm, _: vm.dvd.path == ISO,
         first=(lambda vm: SetDvdDrive(vm.id, ISO.replace("[2]", "[3]")),),
+    ),
+    "back to the default type": _variant(
+        Kind.CHECKPOINT_TYPE,
+        request=lambda vm: SetCheckpointType(vm.id, CheckpointType.PRODUCTION),
+        has_result=lambda vm, _: vm.checkpoints is not CheckpointType.STANDARD,
+        first=(lambda vm: SetCheckpointType(vm.id, CheckpointType.STANDARD),),
+    ),
+    "back to the usual order": _variant(
+        Kind.BOOT_ORDER,
+        request=lambda vm: SetStartOrder(vm.id, start_order_of(vm.generation, ())),
+        has_result=lambda vm, _: vm.start_order == start_order_of(vm.generation, ()),
+        first=(_off, lambda vm: SetStartOrder(vm.id, start_order_of(vm.generation, ())[::-1])),
     ),
     "clear the notes": _variant(Kind.NOTES, request=lambda vm: SetNotes(vm.id), has_result=lambda vm, _: not vm.notes),
     "disconnect": _variant(

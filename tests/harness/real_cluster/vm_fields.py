@@ -5,7 +5,7 @@ NEVER_CHANGED_BY_A_STEP = frozenset(
         *("id", "guid", "generation", "version", "is_template", "is_replica", "tags", "cloned_from"),
         *("preferred_owners", "possible_owners", "priority", "failover", "anti_affinity", "preferred_site"),
         *("migration_networks", "move_type", "start_delay_seconds", "resiliency_seconds", "storage_pause_seconds"),
-        *("services_off", "start_order", "devices", "checkpoints", "automatic_checkpoints", "allows_nesting"),
+        *("services_off", "devices", "automatic_checkpoints", "allows_nesting"),
         *("local_files", "folders", "tpm_guardians", "virtual_sans"),
     }
 )

@@ -25,6 +25,7 @@ _IS_READ: dict[RecordFact, Callable[[Any], bool]] = {
     RecordFact.DVD_SLOTS: lambda vm: vm.dvd_slots is not None,
     RecordFact.SCSI_CONTROLLERS: lambda vm: vm.are_controllers_read,
     RecordFact.NESTING: lambda vm: vm.allows_nesting is not None,
+    RecordFact.BOOT_ORDER: lambda vm: vm.reported.is_boot_order_read,
     RecordFact.MEMORY_STATUS: lambda vm: vm.memory_status is not None,
     RecordFact.NUMA_SIZES: lambda node: bool(node.numa_nodes),
     RecordFact.NUMA_SPANNING: lambda node: node.numa_spanning is not None,

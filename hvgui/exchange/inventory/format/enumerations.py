@@ -13,7 +13,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.snapshots import CheckpointPurpose
 from hvgui.cluster.records.storage import Controller, DiskKind, FileSystem, VolumeState
 from hvgui.cluster.records.storage_pool import Media
-from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopAction
+from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StartDevice, StopAction
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.releases.profiles import Transport
 
@@ -173,6 +173,13 @@ SMB_TRAFFIC = _table(
     ((2, "livemigration"), True), ((0, "default", 1, "virtualmachine", 3, "storagereplication"), False)
 )
 """Category of MSFT_SmbBandwidthLimit: whether the limit is for live migrations."""
+BOOT_ENTRIES = _table(
+    (("cd", "dvddrive"), StartDevice.DVD),
+    (("ide", "vhd", "harddiskdrive", "file", "unknown"), StartDevice.HARD_DISK),
+    (("legacynetworkadapter", "networkadapter", "network"), StartDevice.NETWORK),
+    (("floppy",), StartDevice.FLOPPY),
+)
+"""Get-VMBios's StartupOrder, and the collector's words for the entries of Get-VMFirmware's BootOrder."""
 CHECKPOINT_TYPES = _table(
     ((2, "disabled"), CheckpointType.DISABLED),
     ((3, "production"), CheckpointType.PRODUCTION),

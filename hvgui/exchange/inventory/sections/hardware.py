@@ -18,6 +18,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.format.enumerations import CONTROLLERS
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, Value
+from hvgui.exchange.inventory.sections.boot_orders import with_boot_order
 from hvgui.exchange.inventory.sections.guest_reports import BOOT_SECONDS, guest_report_of
 from hvgui.requests.checks.storage.storage_checks import memory_file_room
 
@@ -83,7 +84,8 @@ def _with_details(vm: VirtualMachine, entry: PsObject, failed_queries: set[str])
     if has_failed("Get-VMSnapshot") or has_failed("checkpoints"):
         reported = replace(reported, are_checkpoints_read=False)
     allows_nesting = entry.child("Processor").flag("ExposeVirtualizationExtensions")
-    return replace(vm, allows_nesting=allows_nesting, memory_status=_memory_status(vm, entry), reported=reported)
+    vm = replace(vm, allows_nesting=allows_nesting, memory_status=_memory_status(vm, entry), reported=reported)
+    return with_boot_order(vm, entry)
 
 
 def _dvd_slots(entry: PsObject) -> tuple[Slot, ...] | None:

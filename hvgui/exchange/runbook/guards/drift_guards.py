@@ -84,6 +84,7 @@ def _are_known(cluster: Cluster, vm: VirtualMachine, *facts: Fact) -> bool:
 
 @_COMPARISONS.register(SetMemory, RestartWithMemory, ResizeVm, SetProcessors, settings.RenameVm)
 @_COMPARISONS.register(settings.SetAutomaticActions, settings.SetIntegrationServices)
+@_COMPARISONS.register(settings.SetStartOrder, settings.SetCheckpointType)
 def _has_old_settings(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
     new = setting_guards(cluster, vm_afterward(RequestInLab(request, cluster), vm) or vm)
     for key, line in setting_guards(cluster, vm).items():

@@ -425,7 +425,7 @@ def _stated_setting_guards(cluster: Cluster, vm: VirtualMachine) -> Iterator[str
     yield from _memory_guards(vm).values()
     for name, value in general_values(cluster, vm).items():
         yield value_is(name, f"$vm.{name}", value)
-    yield _start_order_guard(vm)
+    yield _start_order_guard(vm) if vm.generation == 1 else _boot_devices_guard(vm)
     yield from _service_guards(vm).values()
     if gets_tpm(cluster, vm):
         yield value_is(f"The virtual TPM of {vm.name}", "(Get-VMSecurity -VM $vm).TpmEnabled", True)
@@ -444,6 +444,12 @@ def _start_order_guard(vm: VirtualMachine) -> str:
     order = start_order_of(vm.generation, vm.start_order)
     if vm.generation == 1:
         return value_is("The startup order", "($vm | Get-VMBios).StartupOrder", [IN_BIOS[device] for device in order])
+    return f"Assert-BootOrder $vm {quoted_list(IN_BIOS[device] for device in order)}"
+
+
+def _boot_devices_guard(vm: VirtualMachine) -> str:
+    """A new VM of generation 2 gets an entry for each of its devices."""
+    order = start_order_of(vm.generation, vm.start_order)
     devices = each_of("($vm | Get-VMFirmware).BootOrder", "$_.Device.Id")
     return f"Assert-Value 'The boot order' {devices} {each_of(boot_devices(order), '$_.Id')}"
 

@@ -6,7 +6,7 @@ from PySide6.QtCore import QSize, Qt
 from PySide6.QtWidgets import QListWidgetItem
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import OptionalSetting, Topic
+from hvgui.cluster.records.gaps import OptionalSetting, RecordFact, Topic
 from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.settings.setting import Setting
@@ -58,7 +58,7 @@ class BootOrderPage(VmPage):
     """The boot order of one VM."""
 
     object_name = "vm start order"
-    facts = ("the boot order",)
+    facts = (RecordFact.BOOT_ORDER,)
 
     @staticmethod
     def summary(_cluster: Cluster, vm: VirtualMachine) -> str:

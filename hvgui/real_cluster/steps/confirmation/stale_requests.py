@@ -25,6 +25,8 @@ _OVERWRITTEN_SUBJECTS = (
     FactSubject.VLAN,
     FactSubject.DISC,
     FactSubject.NAME,
+    FactSubject.BOOT_ORDER,
+    FactSubject.CHECKPOINT_TYPE,
     FactSubject.NOTES,
     FactSubject.PRIORITY,
 )

@@ -2,7 +2,10 @@
 
 from collections.abc import Iterable, Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.protection import ReplicationRole
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, shown, shown_base
@@ -12,6 +15,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
 from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.vms.boot_order import boot_order_of
+from hvgui.cluster.values.names import list_names
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE
 from hvgui.exchange.runbook.guards.removal_guards import may_be_replicated
 from hvgui.real_cluster.steps.kinds.kind import AS_RUNBOOK, only_as_runbook
@@ -23,7 +28,7 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
-from hvgui.requests.vms.settings import SetAutomaticActions, SetNotes
+from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType, SetNotes, SetStartOrder, checkpoint_type
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
 NO_FILE_IS_DELETED = Problem(
@@ -186,6 +191,24 @@ def removed_adapter_limits(request: RemoveAdapter, _cluster: Cluster, vm: Virtua
     adapter = vm.adapters[request.adapter]
     if not adapter.real_id:
         yield _unread(f"the ID of {adapter.name}")
+
+
+def boot_order_limits(request: SetStartOrder, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Allow only a boot order that was read, and in which an entry gets another place."""
+    listed = boot_order_of(vm)
+    if not vm.reported.is_boot_order_read:
+        yield _unread(f"the boot order of {vm.name}")
+    elif boot_order_of(replace(vm, start_order=request.order)) == listed:
+        text = f"This changes nothing: the boot entries of {vm.name} are {list_names([label(one) for one in listed])}."
+        yield Problem("same-order", text, "A new order only sorts these.")
+
+
+def checkpoint_type_limits(request: SetCheckpointType, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Allow only another type than the one that was read."""
+    if is_assumed(cluster, "checkpoints", vm):
+        yield _unread(f"the checkpoint type of {vm.name}")
+    elif request.checkpoints is checkpoint_type(cluster, vm):
+        yield Problem("same-type", f"This changes nothing: {vm.name} has the type '{label(request.checkpoints)}'.")
 
 
 def notes_limits(request: SetNotes, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -4,10 +4,12 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, descendants, shown
+from hvgui.cluster.records.vm_settings import StartDevice
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
+from hvgui.cluster.rules.vms.boot_order import boot_order_of
 from hvgui.cluster.values.names import list_names
 from hvgui.real_cluster.steps.kinds.row_limits import applied_checkpoint, deleted_checkpoints
 from hvgui.requests.core.request import Request
@@ -15,6 +17,7 @@ from hvgui.requests.difference.vm_values import format_moment_taken, format_name
 from hvgui.requests.network.adapters import RemoveAdapter
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.settings import SetStartOrder
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
 
 _MAX_NAMED_CHECKPOINTS = 10
@@ -134,6 +137,13 @@ def describe_kept_files(paths: Sequence[str]) -> str:
     if len(paths) == 1:
         return f"The file {paths[0]} stays, and still takes up its space."
     return f"These files stay, and still take up their space: {list_names(paths, len(paths))}."
+
+
+def warn_of_bitlocker(request: SetStartOrder, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Warn of a device before the disk, which Microsoft's overview of BitLocker recovery lists as a cause."""
+    first = next(device for device in request.order if device in boot_order_of(vm))
+    if vm.tpm_guardians and first is not StartDevice.HARD_DISK:
+        yield f"{vm.name} has a virtual TPM. With this order, BitLocker may ask for its recovery key."
 
 
 def warn_of_backup(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:

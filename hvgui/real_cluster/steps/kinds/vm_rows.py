@@ -13,7 +13,14 @@ from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
-from hvgui.requests.vms.settings import RenameVm, SetAutomaticActions, SetDvdDrive, SetNotes
+from hvgui.requests.vms.settings import (
+    RenameVm,
+    SetAutomaticActions,
+    SetCheckpointType,
+    SetDvdDrive,
+    SetNotes,
+    SetStartOrder,
+)
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
 _SET_AGAIN = "You can set the old values again."
@@ -157,6 +164,25 @@ ROWS = (
         way_back=_SET_AGAIN,
         settings=(FactSubject.START_ACTION,),
         limits=row_limits.start_action_limits,
+    ),
+    StepRow(
+        RealStepKind.BOOT_ORDER,
+        SetStartOrder,
+        verb="Change boot order",
+        commands="Set-VMBios Set-VMFirmware",
+        way_back="You can set the old order again.",
+        settings=(FactSubject.BOOT_ORDER,),
+        limits=row_limits.boot_order_limits,
+        warnings=row_texts.warn_of_bitlocker,
+    ),
+    StepRow(
+        RealStepKind.CHECKPOINT_TYPE,
+        SetCheckpointType,
+        verb="Change checkpoint type",
+        commands="Set-VM",
+        way_back="You can set the old type again.",
+        settings=(FactSubject.CHECKPOINT_TYPE,),
+        limits=row_limits.checkpoint_type_limits,
     ),
     StepRow(
         RealStepKind.RENAME,

@@ -9,11 +9,13 @@ from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import by_id, shown, shown_parent
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.vms.boot_order import boot_order_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import FactSubject, StepFact, changed_facts, memory_values
 from hvgui.exchange.runbook.guards.drift_guards import JUST_STARTED_SECONDS, words_of_notes
 from hvgui.real_cluster.steps.readings.evidence import GoalInReading
+from hvgui.requests.vms.settings import checkpoint_type
 
 SAME_START_MS = 1000 * JUST_STARTED_SECONDS
 """Readings work out when a VM started from its uptime, and don't tell two starts apart that are this close."""
@@ -42,6 +44,13 @@ def _processors(cluster: Cluster, vm: VirtualMachine) -> _Values:
 
 def _start_action(_cluster: Cluster, vm: VirtualMachine) -> _Values:
     return {"action": vm.automatic.start.value, "delay": str(round(vm.automatic.delay_seconds))}
+
+
+def _boot_order(_cluster: Cluster, vm: VirtualMachine) -> _Values:
+    """An order that wasn't read is the usual one, which must not pass for a result."""
+    if not vm.reported.is_boot_order_read:
+        return {}
+    return {"": ", ".join(device.value for device in boot_order_of(vm))}
 
 
 def _disk_sizes(_cluster: Cluster, vm: VirtualMachine) -> _Values:
@@ -89,6 +98,11 @@ _SETTINGS: dict[FactSubject, tuple[Callable[[Cluster, VirtualMachine], _Values],
     FactSubject.ADAPTER: (
         lambda _, vm: _counts(adapter.real_id for adapter in vm.adapters if adapter.real_id),
         (Topic.VM_ADAPTERS,),
+    ),
+    FactSubject.BOOT_ORDER: (_boot_order, (Topic.VM_DISKS, Topic.VM_ADAPTERS, Topic.DVD_DRIVES)),
+    FactSubject.CHECKPOINT_TYPE: (
+        lambda cluster, vm: {"": checkpoint_type(cluster, vm).value},
+        (Topic.CHECKPOINT_TYPES,),
     ),
     FactSubject.NOTES: (lambda _, vm: {"": words_of_notes(vm.notes)}, ()),
     FactSubject.PRIORITY: (

@@ -7,11 +7,13 @@ from typing import Any, NamedTuple
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Slot
-from hvgui.cluster.records.vm_settings import FileUse
+from hvgui.cluster.records.vm_settings import CheckpointType, FileUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.vm_folders import folder_for
+from hvgui.cluster.rules.vms.boot_order import boot_order_of
+from hvgui.exchange.inventory.format.enumerations import BOOT_ENTRIES
 from hvgui.real_cluster.steps.self_test.own_vms import TEST_NOTES, OwnVms, VmFacts
-from hvgui.requests.vms.settings import START_IN_POWERSHELL
+from hvgui.requests.vms.settings import CHECKPOINTS_IN_POWERSHELL, START_IN_POWERSHELL
 
 Values = dict[str, Any]
 """The facts of a VM by their keys in the report. `wording.py` has a phrase for each."""
@@ -40,6 +42,8 @@ def values_of_hyper_v(vm: VmFacts, own: OwnVms) -> Values:
         "dynamic_bytes": [vm.minimum_bytes, vm.maximum_bytes] if vm.is_dynamic else [],
         "start_action": vm.start_action,
         "start_delay_seconds": vm.start_delay_seconds,
+        "boot_order": list(dict.fromkeys(BOOT_ENTRIES[entry.lower()].value for entry in vm.boot_entries)),
+        "checkpoint_type": vm.checkpoint_type,
         "vlans": list(vm.vlans),
         "connected_adapters": vm.connected_adapters,
         "discs": vm.discs,
@@ -66,6 +70,9 @@ def values_of_hvgui(vm: VirtualMachine, own: OwnVms) -> Values:
         "dynamic_bytes": [memory.least_bytes, memory.most_bytes] if memory.dynamic else [],
         "start_action": START_IN_POWERSHELL[vm.automatic.start],
         "start_delay_seconds": round(vm.automatic.delay_seconds),
+        "boot_order": [device.value for device in boot_order_of(vm)],
+        # The test needs Windows 10 or Windows Server 2016, where that is the default.
+        "checkpoint_type": CHECKPOINTS_IN_POWERSHELL[vm.checkpoints or CheckpointType.PRODUCTION],
         "vlans": [adapter.vlan for adapter in vm.adapters],
         "connected_adapters": sum(adapter.network is not None or bool(adapter.switch) for adapter in vm.adapters),
         "discs": len(vm.discs),

@@ -95,6 +95,9 @@ class VmFacts(msgspec.Struct, frozen=True):
     """Whether this release of Windows has automatic checkpoints at all."""
     notes: str = ""
     configuration_folder: str = ""
+    checkpoint_type: str = ""
+    boot_entries: tuple[str, ...] = ()
+    """The kind of each entry of its firmware."""
 
 
 class _Answer(msgspec.Struct, frozen=True):

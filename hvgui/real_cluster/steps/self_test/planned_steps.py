@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.snapshots import children, shown, shown_base
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.records.vm_settings import StartAction
+from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine, identity_of
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
@@ -26,7 +26,14 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, processors_of
-from hvgui.requests.vms.settings import RenameVm, SetAutomaticActions, SetDvdDrive, SetNotes
+from hvgui.requests.vms.settings import (
+    RenameVm,
+    SetAutomaticActions,
+    SetCheckpointType,
+    SetDvdDrive,
+    SetNotes,
+    SetStartOrder,
+)
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
 
@@ -130,6 +137,10 @@ def _own_checkpoint(vm: VirtualMachine) -> int:
     raise LabError("The test couldn't take the checkpoint that this needs.")
 
 
+def _reverse_boot_order(vm: VirtualMachine, _own: OwnVms) -> Request:
+    return SetStartOrder(vm.id, start_order_of(vm.generation, vm.start_order)[::-1])
+
+
 def _require_automatic_base(vm: VirtualMachine) -> None:
     base = shown_base(vm.snapshots, vm.current_snapshot)
     if base is None or not base.is_automatic:
@@ -184,6 +195,7 @@ COURSE = (
     SelfTestStep("Add adapter", Kind.ADD_ADAPTER, "Adds one, without a switch", lambda vm, _: AddAdapter(vm.id)),
     SelfTestStep("Remove adapter", Kind.REMOVE_ADAPTER, "Removes that adapter", _remove_adapter),
     SelfTestStep("Change notes", Kind.NOTES, "Writes two lines", lambda vm, _: SetNotes(vm.id, TEST_NOTES)),
+    SelfTestStep("Change boot order", Kind.BOOT_ORDER, "Reverses it", _reverse_boot_order),
     SelfTestStep("Start", Kind.START, "Starts it", lambda vm, _: StartVm(vm.id)),
     SelfTestStep("Add disk", Kind.ADD_DISK, "Adds a disk of 128 MB while it runs", _add_disk, needs_running=True),
     SelfTestStep("Pause", Kind.PAUSE, "Pauses it", lambda vm, _: PauseVm(vm.id), needs_running=True),
@@ -243,6 +255,13 @@ COURSE = (
         needs_checkpoint=True,
     ),
     SelfTestStep("Delete a fork", Kind.DELETE_CHECKPOINT, "Deletes one with two children", _delete_fork),
+    # After the checkpoints, which need the type Standard without a guest.
+    SelfTestStep(
+        "Change checkpoint type",
+        Kind.CHECKPOINT_TYPE,
+        "Sets it to Production",
+        lambda vm, _: SetCheckpointType(vm.id, CheckpointType.PRODUCTION),
+    ),
     # Last, because a failed move may leave files in two folders.
     SelfTestStep("Move storage", Kind.MOVE_STORAGE, "Moves its files while it runs", _move, needs_running=True),
     SelfTestStep("Cancel a move", Kind.CANCEL_STORAGE_MOVE, "The test's VM is too small to move for long enough"),

@@ -42,6 +42,8 @@ _PHRASES: dict[str, Callable[[Any], str]] = {
     "startup_bytes": lambda size: f"{format_bytes(size)} at startup",
     "dynamic_bytes": _dynamic_memory,
     "start_action": "the start action {}".format,
+    "boot_order": lambda devices: f"the boot order {', '.join(devices)}" if devices else "no boot entry",
+    "checkpoint_type": "the checkpoint type {}".format,
     "start_delay_seconds": "a delay of {} s".format,
     "vlans": _vlans,
     "connected_adapters": _either("connected to a switch", "not connected"),

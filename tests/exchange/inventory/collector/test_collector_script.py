@@ -412,6 +412,19 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
 
 @pytest.mark.thorough
 @needs_powershell
+def test_boot_orders_are_collected_without_the_paths_of_loaders(tmp_path: Path) -> None:
+    path = tmp_path / "boot.json"
+    options = f"-Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory"
+    assert run(f". '{MOCKS}'; & '{COLLECTOR}' {options}").stderr == ""
+    text = path.read_text(encoding="utf-8-sig")
+    expected = {1: ["IDE", "CD", "LegacyNetworkAdapter", "Floppy"], 2: ["Network", "File", "DvdDrive", "HardDiskDrive"]}
+    vms = json.loads(text)["vms"]
+    assert [vm["BootOrder"] for vm in vms] == [expected[vm["Generation"]] for vm in vms] != []
+    assert "secret.efi" not in text
+
+
+@pytest.mark.thorough
+@needs_powershell
 @pytest.mark.parametrize(
     ("answer", "state"),
     [

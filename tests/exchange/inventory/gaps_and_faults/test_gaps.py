@@ -65,6 +65,7 @@ OF_QUESTION = {
     ),
     None: (
         *("Get-HealthFault", "repair speed (Get-StorageSubSystem)", ": updates"),
+        *("Get-VMBios", "Get-VMFirmware"),
         *("Get-VMScsiController", ": Get-VMHostNumaNode", ": guest systems", ": guest addresses"),
         *("Get-VMReplication", ": last backups", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),

@@ -12,7 +12,7 @@ from hvgui.cluster.records.balancing import BalancerLevel
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Controller
-from hvgui.cluster.records.vm_settings import start_order_of
+from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
@@ -551,6 +551,17 @@ def test_start_order_keeps_the_boot_loader_of_the_guest(real: MockCluster) -> No
     found = rehearsed(record_of(vms=vms), SetStartOrder(OFF, start_order_of(2, ())[::-1]))
     assert start(real, found, loader=True).code == 0
     assert differences(real.state(), found.after) == {}
+
+
+def test_new_boot_order_only_sorts_the_entries(real: MockCluster) -> None:
+    vms = tuple(replace(one, generation=2) for one in record_of().vms)
+    order = (StartDevice.DVD, StartDevice.HARD_DISK, StartDevice.NETWORK)
+    found = rehearsed(record_of(vms=vms), SetStartOrder(OFF, order))
+    network_2, network_1 = "LegacyNetworkAdapter 2", "LegacyNetworkAdapter 1"
+    entries = ["File b", network_2, "IDE 2", "CD 2", "File a", "IDE 1", network_1, "CD 1"]
+    assert start(real, found, bootEntries=entries).code == 0
+    expected = ["CD 2", "CD 1", "File b", "IDE 2", "File a", "IDE 1", network_2, network_1]
+    assert real.state()["quirks"]["bootEntries"] == expected
 
 
 def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(real: MockCluster) -> None:

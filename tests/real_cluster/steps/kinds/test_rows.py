@@ -156,6 +156,7 @@ FATES = {
 }
 ONE_HARMLESS_COMMAND = (Kind.START, Kind.SHUT_DOWN, Kind.SAVE, Kind.PAUSE, Kind.RESUME_VM, Kind.CHECKPOINT)
 ONE_HARMLESS_COMMAND += (Kind.NOTES, Kind.PRIORITY, Kind.EXPAND_DISK, Kind.INSERT_ISO, Kind.EJECT_ISO, Kind.RENAME)
+ONE_HARMLESS_COMMAND += (Kind.BOOT_ORDER, Kind.CHECKPOINT_TYPE)
 REFRESHING = (Kind.MEMORY, Kind.PROCESSORS, Kind.ADAPTER, Kind.ADD_ADAPTER, Kind.REMOVE_ADAPTER)
 REFRESHING += (Kind.REVERT, Kind.APPLY_CHECKPOINT)
 
@@ -441,7 +442,9 @@ def mocks(tmp_path_factory):
     ],
 )
 def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind, case, is_host):
-    host = host_record(json.loads(json.dumps(server()).replace("millbrook.example", "site.invalid")))
+    inventory = json.loads(json.dumps(server()).replace("millbrook.example", "site.invalid"))
+    inventory["vms"][1] |= {"BootOrder": ["HardDiskDrive", "Network"], "CheckpointType": "Production"}
+    host = host_record(inventory)
     trial = begin(kind, host, host.vms[1].guid) if is_host else begin(kind, case=case)
     proposal = trial.carried.prepare(trial.request)
     cluster = trial.simulated.world.cluster
@@ -453,8 +456,12 @@ def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind
         ran = mocks.run(as_file=True, SendBy=2**60)
         return script_result(ran.said + "\n", 1), ran.commands
 
-    if trial.case.cmdlet:
-        assert run(ignores=trial.case.cmdlet)[0].end in (ScriptEnd.UNVERIFIED, ScriptEnd.ERROR)
+    if cmdlet := trial.case.cmdlet:
+        is_firmware = kind is Kind.BOOT_ORDER and trial.vm.generation == 2
+        assert run(ignores="Set-VMFirmware" if is_firmware else cmdlet)[0].end in (
+            ScriptEnd.UNVERIFIED,
+            ScriptEnd.ERROR,
+        )
     result, commands = run()
     assert (result.end, result.error) == (ScriptEnd.FINISHED, "")
     is_refreshed = kind in REFRESHING and trial.vm.highly_available
