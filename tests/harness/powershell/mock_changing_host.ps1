@@ -27,7 +27,13 @@ function Copy-Value($Value) { ConvertTo-Json $Value -Depth 12 | ConvertFrom-Json
 function Find-VM($State, $Given) { @($State.vms) + @($State.planned) | Where-Object { @($Given.Id) + @($Given.VMId) -contains $_.Id } }
 function Get-Fresh($Given) { Find-VM (Read-HostInventory) $Given }
 function Edit-VM([string] $Command, $Given, [scriptblock] $ChangeOfVM) {
-    Edit-Host $Command (Get-Fresh $Given).Name { $one = Find-VM $state $Given; & $ChangeOfVM }
+    Edit-Host $Command (Get-Fresh $Given).Name {
+        $one = Find-VM $state $Given
+        & $ChangeOfVM
+        # The state also serves as an inventory.
+        $kinds = @(Get-BootEntries $one | ForEach-Object { $_.Device.PSObject.TypeNames[0] -replace 'VMNetworkAdapter', 'Network' })
+        if ($one.Generation -eq 2) { Set-Value $one @{ BootOrder = $kinds } }
+    }
 }
 function Set-Value($Object, [hashtable] $Values) { $Object | Add-Member $Values -Force }
 

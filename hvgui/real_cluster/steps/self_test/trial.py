@@ -1,11 +1,11 @@
 """Tries the planned steps one by one: rehearses each, carries it out, and asks Hyper-V what has become of it."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.exchange.recording.step_records import StepCause
+from hvgui.exchange.recording.step_records import RealStepKind, StepCause
 from hvgui.exchange.runbook.core.plan import code_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.confirmation.allowed import objections
@@ -156,6 +156,9 @@ class StepRunner:
         hyper_v = values_of_hyper_v(after.real, own)
         expected_keys = changed_keys(values_of_hvgui(before.shown, own), expected)
         keys = [*expected_keys, *changed_keys(values_of_hyper_v(before.real, own), hyper_v)]
+        if step.kind is not RealStepKind.BOOT_ORDER:
+            keys = _without_boot_order(keys)
+            expected_keys = _without_boot_order(expected_keys)
         misread = compare(keys, hyper_v, values_of_hvgui(after.shown, own), is_reading=True)
         if step.trace is not None:
             expected[step.trace.value] = True
@@ -176,7 +179,9 @@ class StepRunner:
         if copy is None or copy.id.lower() == own.vm_id:
             return _Comparison({key: True}, {key: False}, [Difference(key, hyper_v=False, hvgui=True)])
         hyper_v = values_of_hyper_v(copy, own)
-        return _Comparison({key: True}, hyper_v, compare(hyper_v, hyper_v, values_of_hvgui(rehearsed, own)))
+        return _Comparison(
+            {key: True}, hyper_v, compare(_without_boot_order(hyper_v), hyper_v, values_of_hvgui(rehearsed, own))
+        )
 
     def _with_script(self, result: StepResult, proposal: StepProposal, carried: ExecutedStep) -> StepResult:
         """Add how long the step's script has run, and where it has failed."""
@@ -192,6 +197,11 @@ class StepRunner:
             error_id=nameless_error_id(script.error_id),
             failed_lines=tuple(code_of(line).strip() for line in failed_lines),
         )
+
+
+def _without_boot_order(keys: Iterable[str]) -> list[str]:
+    """No step promises where Hyper-V puts the entry of a new device, so that must not turn one off."""
+    return [key for key in keys if key != "boot_order"]
 
 
 def _has_trace(trace: Trace, before: _SeenVm, after: _SeenVm) -> bool:

@@ -418,7 +418,7 @@ def test_boot_orders_are_collected_without_the_paths_of_loaders(tmp_path: Path) 
     assert run(f". '{MOCKS}'; & '{COLLECTOR}' {options}").stderr == ""
     text = path.read_text(encoding="utf-8-sig")
     expected = {1: ["IDE", "CD", "LegacyNetworkAdapter", "Floppy"], 2: ["Network", "File", "DvdDrive", "HardDiskDrive"]}
-    vms = json.loads(text)["vms"]
+    vms = [vm for vm in json.loads(text)["vms"] if vm["ComputerName"] != "HV2"]  # That lacks the Hyper-V module.
     assert [vm["BootOrder"] for vm in vms] == [expected[vm["Generation"]] for vm in vms] != []
     assert "secret.efi" not in text
 
