@@ -112,7 +112,6 @@ _VM_PAGES = (
         page_class="vm_pages.boot_pages:BootOrderPage",
         icon="list-check",
         is_for_several=False,
-        is_only_for_labs=True,
     ),
     ListedPage(
         "failover",

@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel, QPushButton
 
+from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm_answer import WRITES_TO_PARENT
@@ -16,6 +17,7 @@ from hvgui.gui.details.vm.hardware_parts import hardware_parts
 from hvgui.gui.features.health.page import HealthPage
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.settings.vm_pages.boot_pages import DeviceOrder
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
@@ -416,6 +418,29 @@ def test_small_settings_are_steps(admin, qtbot, kind):
     loss = "no client reaches TEST05, because this is its last network adapter"
     assert (loss in confirmation.answer.text) is (kind is RealStepKind.REMOVE_ADAPTER)
     admin.finish(kind)
+
+
+@pytest.mark.parametrize("name", ["TEST05", "TEST01"], ids=["off", "running"])
+def test_checkpoint_type_and_boot_order_are_steps(admin, qtbot, name):
+    followed = admin.followed
+    followed.gate.allow(followed.bridge.name)
+    admin.right_click(vm_ref(followed.vm(name)), "vm.settings")
+    settings = visible_widget(admin.app, SettingsWindow)
+    settings.show_page("snapshots").kind.field.value = CheckpointType.STANDARD
+    page = settings.show_page("start")
+    for unlock in filter(_offers_shutdown, page.findChildren(QPushButton)):
+        unlock.click()
+    page.findChild(DeviceOrder).down.click()
+    button = settings.review.real_step
+    qtbot.waitUntil(lambda: button.isVisible() and button.isEnabled())
+    button.click()
+    confirmation = admin.confirmation()
+    kinds = {step.goal.kind for step in confirmation.proposal.every_step}
+    assert kinds - {RealStepKind.SHUT_DOWN, RealStepKind.START} == {
+        RealStepKind.BOOT_ORDER,
+        RealStepKind.CHECKPOINT_TYPE,
+    }
+    assert (RealStepKind.START in kinds) is (name == "TEST01")
 
 
 def _offers_shutdown(button):

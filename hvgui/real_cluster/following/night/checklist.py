@@ -21,9 +21,9 @@ class ItemState(enum.Enum):
 
     MET = enum.auto()
     AWAITED = enum.auto()
-    """It holds its step back, in the usual course of a night."""
+    """The item holds its step back, in the usual course of a night."""
     FAULT = enum.auto()
-    """It holds its step back until somebody repairs something."""
+    """The item holds its step back until somebody repairs something."""
     WARNING = enum.auto()
     UNREAD = enum.auto()
     LATER = enum.auto()

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller
-from hvgui.cluster.records.vm_settings import DvdImage, MemorySettings
+from hvgui.cluster.records.vm_settings import CheckpointType, DvdImage, MemorySettings, start_order_of
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.vms.new_checkpoint import with_new_checkpoint
@@ -65,6 +65,8 @@ def test_every_field_of_a_vm_has_a_row_or_a_reason_for_none():
         snapshots=with_new_checkpoint(plain, "Old", 0).snapshots,
         memory=replace(plain.memory, settings=MemorySettings(2 * GIB, GIB, 4 * GIB, dynamic=True)),
         adapters=(replace(plain.adapters[0], static_mac=True),),
+        start_order=start_order_of(plain.generation, ()),
+        checkpoints=CheckpointType.STANDARD,
         dvd=DvdImage("a.iso"),
         more_dvds=(DvdImage("b.iso"),),
         dvd_slots=((Controller.SCSI, 0, 9),),
