@@ -5,7 +5,7 @@ Real steps, copied PowerShell and runbooks all get their lines from these, and a
 
 import enum
 from collections.abc import Iterable
-from typing import NamedTuple
+from typing import NamedTuple, NewType
 
 from hvgui.requests.core.problems import Problem
 
@@ -57,12 +57,23 @@ class Guard(NamedTuple):
     """The subject of the value that it compares with the one that was read."""
 
 
-Declared = Guard | str
-"""A mere line is a guard that is made from its cluster in such a way that it passes there."""
+# A line that has no obstacle says by its type why it needs none. A plain text isn't accepted as a guard.
+
+AsRead = NewType("AsRead", str)
+"""A line that is made from its cluster in such a way that it passes there. It stops at a later change."""
+Checked = NewType("Checked", str)
+"""A line that only stops at what the check of its request refuses already."""
+Unseen = NewType("Unseen", str)
+"""A line that asks for something that no reading has, so only its script can tell."""
+Lookup = NewType("Lookup", str)
+"""A line that only finds or notes a value for other lines."""
+
+BareLine = AsRead | Checked | Unseen | Lookup
+Declared = Guard | BareLine
 
 
 def as_guard(declared: Declared) -> Guard:
-    """Return a guard, or the one that a mere line stands for."""
+    """Return a guard, or the one that a bare line stands for."""
     return declared if isinstance(declared, Guard) else Guard(declared)
 
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.exchange.runbook.core.guard import Declared, Guard
+from hvgui.exchange.runbook.core.guard import AsRead, BareLine, Checked, Declared, Guard, Unseen
 from hvgui.exchange.runbook.core.guard_tables import LEFT_BEHIND, VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.guards.common_guards import count_is, left_if, value_is
 from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
@@ -24,18 +24,18 @@ def commands_with_cleanup(request: AddDisks, cluster: Cluster) -> str:
 
 
 @VM_NEEDS.register(AddDisks)
-def _has_the_controllers(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _has_the_controllers(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[BareLine]:
     if request.controllers:
         # Otherwise the new ones would get other numbers than in the lab.
-        yield count_is(f"SCSI controllers of {vm.name}", _CONTROLLERS, vm.scsi_controller_count)
+        yield AsRead(count_is(f"SCSI controllers of {vm.name}", _CONTROLLERS, vm.scsi_controller_count))
         return
     numbers = [disk.controller_number for disk in request.plan(cluster).disks if disk.controller is Controller.SCSI]
     if numbers:
-        yield f"Assert-ScsiController $vm {max(numbers)}"
+        yield Checked(f"Assert-ScsiController $vm {max(numbers)}")
 
 
 @VM_NEEDS.register(AddDisks)
-def _has_free_slots(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _has_free_slots(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     plan = request.plan(cluster)
     guessed_by_controller: dict[int, list[int]] = {}
     for disk in plan.disks:
@@ -45,10 +45,10 @@ def _has_free_slots(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> 
         if plan.is_slot_guessed(disk):
             guessed_by_controller.setdefault(number, []).append(location)
         else:
-            yield f"Assert-FreeSlot $vm {bus.value} {number} {location}"
+            yield Checked(f"Assert-FreeSlot $vm {bus.value} {number} {location}")
     last = cluster.profile.limits.disks_per_scsi_controller - 1
     for number, locations in guessed_by_controller.items():
-        yield f"Assert-FreeSlotCount $vm {number} -Among ({locations[0]}..{last}) -Count {len(locations)}"
+        yield Checked(f"Assert-FreeSlotCount $vm {number} -Among ({locations[0]}..{last}) -Count {len(locations)}")
 
 
 @VM_NEEDS.register(AddDisks)
@@ -60,7 +60,7 @@ def _can_use_the_files(request: AddDisks, cluster: Cluster, _vm: VirtualMachine)
 
 def _file_guards(plan: DiskPlan, disk: VirtualDisk) -> Iterator[Declared]:
     if plan.is_new(disk):
-        yield f"Assert-NoDiskFile $vm {quoted(disk.path)}"
+        yield Unseen(f"Assert-NoDiskFile $vm {quoted(disk.path)}")
         if disk.kind is DiskKind.DIFFERENCING:
             yield _is_usable(plan, disk.parent, "parent disk")
     elif disk.shared:
@@ -79,19 +79,19 @@ def _is_usable(plan: DiskPlan, path: str, use: str) -> Guard:
 
 
 @VM_NEEDS.register(AddDisks)
-def _is_replicated(request: AddDisks, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _is_replicated(request: AddDisks, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     if request.replicate:
-        yield value_is(f"The replication mode of {vm.name}", "$vm.ReplicationMode", "Primary")
+        yield Checked(value_is(f"The replication mode of {vm.name}", "$vm.ReplicationMode", "Primary"))
 
 
 @VM_STATE_NEEDS.register(AddDisks)
-def _accepts_disks(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _accepts_disks(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     """Check the VM's own state, because its role is also offline while it's saved."""
     uses_ide = any(disk.controller is Controller.IDE for disk in request.plan(cluster).disks)
     states = ["Running", "Off"]
     if uses_ide or request.controllers:
         states = ["Off"]
-    yield value_is(f"The state of {vm.name}", "$vm.State", states, "-OneOf")
+    yield Checked(value_is(f"The state of {vm.name}", "$vm.State", states, "-OneOf"))
 
 
 @VM_RESULTS.register(AddDisks)

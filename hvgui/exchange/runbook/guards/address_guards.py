@@ -6,9 +6,10 @@ Such commands go to one node after the other, so all nodes are checked before th
 from collections.abc import Iterator
 
 from hvgui.exchange.runbook.core.cmdlet_registry import CmdletRegistry, WrittenLines
+from hvgui.exchange.runbook.core.guard import Unseen
 from hvgui.requests.core.powershell import quoted
 
-ADDRESS_GUARDS = CmdletRegistry[str]()
+ADDRESS_GUARDS = CmdletRegistry[Unseen]()
 
 _HOST_VLAN = "Set-VMNetworkAdapterVlan -ManagementOS"
 _REBINDS = ("Set-VMSwitch -NetAdapterName", "Set-VMSwitchTeam")
@@ -23,20 +24,20 @@ _BINDS = ("New-VMSwitch -NetAdapterName", *_REBINDS)
 
 
 @ADDRESS_GUARDS.register(*_CHANGES_HOST_ADAPTERS)
-def _host_adapters_are_unused(commands: WrittenLines) -> Iterator[str]:
+def _host_adapters_are_unused(commands: WrittenLines) -> Iterator[Unseen]:
     for usage in _CHANGES_HOST_ADAPTERS:
         for position in commands.positions_of(usage):
-            yield _guard(commands, position)
+            yield Unseen(_guard(commands, position))
 
 
 @ADDRESS_GUARDS.register(*_BINDS)
-def _physical_adapters_are_unused(commands: WrittenLines) -> Iterator[str]:
+def _physical_adapters_are_unused(commands: WrittenLines) -> Iterator[Unseen]:
     if commands.has("New-VMSwitch") and not commands.has("New-VMSwitch $false", _HOST_VLAN):
         return  # The host's new adapter takes over the address, in the same VLAN.
     for usage in _BINDS:
         for position in commands.positions_of(usage):
             adapters = commands.text_after("$wanted = ", position)
-            yield f"{_guard(commands, position)} -Physical {adapters}"
+            yield Unseen(f"{_guard(commands, position)} -Physical {adapters}")
 
 
 def _guard(commands: WrittenLines, position: int) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.exchange.runbook.core.guard import Lookup
 from hvgui.exchange.runbook.core.guard_tables import LEFT_BEHIND, NEEDS
 from hvgui.exchange.runbook.guards.common_guards import VM_TYPE, left_if, parameter_of
 from hvgui.exchange.runbook.guards.vm_guards import merged_file
@@ -89,9 +90,9 @@ def _excluded_networks(request: LiveMigrate, _cluster: Cluster) -> Iterator[str]
 
 
 @NEEDS.register(LiveMigrate)
-def _note_excluded_networks(request: LiveMigrate, _cluster: Cluster) -> Iterator[str]:
+def _note_excluded_networks(request: LiveMigrate, _cluster: Cluster) -> Iterator[Lookup]:
     if request.network is not None:
-        yield f"Save-Value {_EXCLUDED} -Of 'excluded'"
+        yield Lookup(f"Save-Value {_EXCLUDED} -Of 'excluded'")
 
 
 def _on_any_node(cluster: Cluster, vm: VirtualMachine) -> str:

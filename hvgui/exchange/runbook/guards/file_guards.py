@@ -9,7 +9,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage.file_users import disk_files, real_path
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.runbook.core.guard import Declared, Guard
+from hvgui.exchange.runbook.core.guard import AsRead, Checked, Declared, Guard, Unseen
 from hvgui.exchange.runbook.core.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.core.plan import ONE
 from hvgui.exchange.runbook.guards.common_guards import file_is_gone, value_is
@@ -43,14 +43,15 @@ def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: Vi
     drive = f"-Drive ({get_drive('$vm', disk.slot)}{ONE})"
     if isinstance(request, RemoveDisk) and not request.delete_file and own_chain_obstacles(vm, [disk]):
         # Removing such a disk is what mends the VM, and its file can't be opened to follow the chain.
-        yield value_is(f"The file of {disk.name}", f"({get_drive('$vm', disk.slot)}{ONE}).Path", real_path(vm, disk))
+        path = f"({get_drive('$vm', disk.slot)}{ONE}).Path"
+        yield AsRead(value_is(f"The file of {disk.name}", path, real_path(vm, disk)))
     elif disk.path and disk.lun is None:
-        yield f"Assert-Files $vm {quoted(merged_file(vm, disk).path)} {drive}"
+        yield AsRead(f"Assert-Files $vm {quoted(merged_file(vm, disk).path)} {drive}")
     if isinstance(request, ExpandDisk):
-        yield "Assert-NoCheckpoint $vm"
+        yield Checked("Assert-NoCheckpoint $vm")
         yield own_files_guard(f"Assert-OwnFiles $vm 'change' {drive}", cluster, vm, [disk], "change")
     elif request.delete_file:
-        yield "Assert-NoCheckpoint $vm"
+        yield Checked("Assert-NoCheckpoint $vm")
         yield own_files_guard(f"Assert-OwnFiles $vm 'delete' {drive}", cluster, vm, [disk], "delete")
 
 
@@ -76,7 +77,7 @@ def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) 
         return
     paths = [real_path(vm, merged_file(vm, disk)) for disk in vm.disks]
     if any(paths):
-        yield f"Assert-Files $vm {quoted_list(filter(None, paths))}"
+        yield AsRead(f"Assert-Files $vm {quoted_list(filter(None, paths))}")
     guard = "Assert-OwnFiles $vm 'delete'"
     if shared_paths := quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id)):
         guard += f" -Kept {shared_paths}"
@@ -97,7 +98,7 @@ def _discarded_files_are_its_own(request: Request, cluster: Cluster, vm: Virtual
 
 
 @VM_NEEDS.register(SetDvdDrive)
-def _disc_exists(request: SetDvdDrive, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _disc_exists(request: SetDvdDrive, cluster: Cluster, vm: VirtualMachine) -> Iterator[Unseen]:
     yield from _image_exists(cluster, vm.owner, request.path)
 
 
@@ -109,7 +110,7 @@ def _files_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[Declared
     yield from _starting_file_is_usable(request, cluster)
     if not request.existing_disk:
         for disk in new_machine(cluster, request).disks:
-            yield from file_is_gone(cluster, request.node, disk.path)
+            yield from map(Unseen, file_is_gone(cluster, request.node, disk.path))
 
 
 def _starting_file_is_usable(request: NewVm, cluster: Cluster) -> Iterator[Guard]:
@@ -126,6 +127,6 @@ def _starting_file_is_usable(request: NewVm, cluster: Cluster) -> Iterator[Guard
     yield Guard(guard, () if request.image else stopped_role_obstacles(cluster, file.path))
 
 
-def _image_exists(cluster: Cluster, node: NodeId, path: str) -> Iterator[str]:
+def _image_exists(cluster: Cluster, node: NodeId, path: str) -> Iterator[Unseen]:
     if path:
-        yield value_is(f"The existence of {path}", f"({on_file(cluster, node, HAS_FILE, path)})", True)
+        yield Unseen(value_is(f"The existence of {path}", f"({on_file(cluster, node, HAS_FILE, path)})", True))

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.windows_paths import is_below, is_on_share
-from hvgui.exchange.runbook.core.guard import Guard
+from hvgui.exchange.runbook.core.guard import Guard, Unseen
 from hvgui.exchange.runbook.core.guard_tables import LEFT_BEHIND, NEEDS
 from hvgui.exchange.runbook.guards.common_guards import left_if
 from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
@@ -38,7 +38,7 @@ def _own_folders(cluster: Cluster, incoming: IncomingVm) -> list[str]:
 
 
 @NEEDS.register(ImportVm)
-def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[str]:
+def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[Unseen]:
     incoming = scripted_import(request, cluster)
     if incoming is None:
         return
@@ -46,8 +46,8 @@ def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[st
     guard = f"Assert-Export {node} $ExportFolder {quoted(incoming.export.name or incoming.vm.name)}"
     if incoming.export.guid:
         guard += f" -Id {export_ids(cluster, incoming)}"
-    yield guard
-    yield f"Assert-NodeReaches {node} (Get-ExportedDisk {node} $ExportFolder)"
+    yield Unseen(guard)
+    yield Unseen(f"Assert-NodeReaches {node} (Get-ExportedDisk {node} $ExportFolder)")
 
 
 @NEEDS.register(ImportVm, CloneVm)

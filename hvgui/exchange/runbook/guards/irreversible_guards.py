@@ -21,8 +21,9 @@ from hvgui.cluster.rules.vms.protection import disk_chains
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.runbook.core.cmdlet_registry import CmdletRegistry, WrittenLines
-from hvgui.exchange.runbook.core.guard import Declared, Guard, Obstacle
+from hvgui.exchange.runbook.core.guard import AsRead, BareLine, Checked, Declared, Guard, Obstacle, Unseen
 from hvgui.exchange.runbook.guards import common_guards
+from hvgui.exchange.runbook.guards.drain_guards import rebalance_obstacles
 from hvgui.exchange.runbook.guards.file_obstacles import stopped_role_obstacles
 from hvgui.exchange.runbook.guards.space_guards import SAVES, STARTS, startup_bytes_after
 from hvgui.exchange.runbook.guards.vm_guards import state_is, vm_into_variable
@@ -67,25 +68,27 @@ def _before_work_by_hand(commands: WrittenLines) -> Iterator[Declared]:
 
 
 @NO_WAY_BACK.register(*_STOPS, *_ON_FILES, *_OTHER_STATE_CHANGES, "Remove-VMSavedState", "Update-VMVersion")
-def _vm_state(commands: WrittenLines) -> Iterator[str]:
+def _vm_state(commands: WrittenLines) -> Iterator[AsRead]:
     # A role doesn't tell a saved VM from one that is off, and not every VM has a role. A VM that is deleted may
     # be either.
     if (vm := commands.changed_vm) and not commands.has("Remove-VM"):
-        yield from state_is(commands.cluster, vm.name, vm.state)
+        yield from map(AsRead, state_is(commands.cluster, vm.name, vm.state))
         if vm.state is VmState.STOPPING and is_2012(commands.cluster):
             # While a guest shuts down, Hyper-V may report either.
-            yield common_guards.value_is(f"The state of {vm.name}", "$vm.State", ["Running", "Stopping"], "-OneOf")
+            yield AsRead(
+                common_guards.value_is(f"The state of {vm.name}", "$vm.State", ["Running", "Stopping"], "-OneOf")
+            )
 
 
 @NO_WAY_BACK.register(*SAVES, *STARTS, *_MOVES_OFFLINE, *_ON_FILES, "Remove-VM")
-def _volumes_online(commands: WrittenLines) -> Iterator[str]:
+def _volumes_online(commands: WrittenLines) -> Iterator[AsRead]:
     if vm := commands.changed_vm:
         for volume in dict.fromkeys(disk.volume for disk in needed_files(commands.cluster, vm)):
             yield from _is_online(commands.cluster, volume)
 
 
 @NO_WAY_BACK.register("Stop-VM", "Restart-VM")
-def _memory_to_boot(commands: WrittenLines) -> Iterator[str]:
+def _memory_to_boot(commands: WrittenLines) -> Iterator[BareLine]:
     # A VM isn't stopped if it couldn't start again. Dynamic Memory may have given its startup memory to others.
     cluster = commands.cluster
     vm = commands.changed_vm
@@ -94,17 +97,17 @@ def _memory_to_boot(commands: WrittenLines) -> Iterator[str]:
     startup_bytes = startup_bytes_after(commands.request, vm)
     if source_of(cluster, Input.VM_MEMORY, vm).is_stand_in:
         if startup_bytes == vm.memory.settings.startup_bytes:  # `memory_guards` checks another size.
-            yield "Assert-Memory $vm.ComputerName ((($vm | Get-VMMemory).Startup - $vm.MemoryAssigned) / 1MB)"
+            yield Unseen("Assert-Memory $vm.ComputerName ((($vm | Get-VMMemory).Startup - $vm.MemoryAssigned) / 1MB)")
         return
     if startup_bytes > vm.assigned_bytes + cluster.free_bytes_on(vm.owner):
         return  # The lab doesn't count on that room either.
     # A larger size is checked in `memory_guards`.
     if vm.memory.settings.dynamic and startup_bytes <= vm.memory.settings.startup_bytes:
-        yield f"Assert-Memory $vm.ComputerName ({startup_bytes // MIB} - $vm.MemoryAssigned / 1MB)"
+        yield AsRead(f"Assert-Memory $vm.ComputerName ({startup_bytes // MIB} - $vm.MemoryAssigned / 1MB)")
 
 
 @NO_WAY_BACK.register(*_MOVES_OFFLINE)
-def _memory_on_target(commands: WrittenLines) -> Iterator[str]:
+def _memory_on_target(commands: WrittenLines) -> Iterator[Checked]:
     cluster = commands.cluster
     vm = commands.changed_vm
     if vm is None or not commands.has(*STARTS):
@@ -112,7 +115,7 @@ def _memory_on_target(commands: WrittenLines) -> Iterator[str]:
     target = getattr(commands.request, "to", vm.owner)
     needs_more = vm.assigned_bytes < vm.memory.settings.startup_bytes <= cluster.free_bytes_on(target)
     if needs_more or source_of(cluster, Input.VM_MEMORY, vm).is_stand_in:
-        yield from common_guards.has_memory_for(cluster, target, vm, at_start=True)
+        yield from map(Checked, common_guards.has_memory_for(cluster, target, vm, at_start=True))
 
 
 @NO_WAY_BACK.register(*_STOPS)
@@ -140,28 +143,28 @@ def _broken_disks(commands: WrittenLines) -> list[VirtualDisk]:
 
 
 @NO_WAY_BACK.register("Remove-VMHardDiskDrive")
-def _no_new_checkpoint(commands: WrittenLines) -> Iterator[str]:
+def _no_new_checkpoint(commands: WrittenLines) -> Iterator[AsRead]:
     vm = commands.changed_vm
     if vm is not None and not vm.snapshots:
-        yield "Assert-NoCheckpoint $vm"
+        yield AsRead("Assert-NoCheckpoint $vm")
 
 
 @NO_WAY_BACK.register("Update-VMVersion")
-def _checkpoints_without_memory(commands: WrittenLines) -> Iterator[str]:
+def _checkpoints_without_memory(commands: WrittenLines) -> Iterator[Checked]:
     # An update loses the memory in checkpoints.
     saved = "Get-VMSnapshot -VM $vm | Where-Object { $_.State -eq 'Saved' -or $_.State -eq 'Running' }"
     if vm := commands.changed_vm:
-        yield common_guards.count_is(f"checkpoints of {vm.name} with memory", saved, 0)
+        yield Checked(common_guards.count_is(f"checkpoints of {vm.name} with memory", saved, 0))
 
 
 # Volumes, the pool and nodes
 
 
-def _is_online(cluster: Cluster, volume_id: VolumeId | None) -> Iterator[str]:
+def _is_online(cluster: Cluster, volume_id: VolumeId | None) -> Iterator[AsRead]:
     volume = None if volume_id is None else cluster.volumes[volume_id]
     if volume is not None and not volume.share and volume.state in (VolumeState.DIRECT, VolumeState.REDIRECTED):
         lookup = f"Get-ClusterSharedVolume | {where_name_is(lun_name(cluster, volume.lun))}"
-        yield common_guards.value_is(f"The state of {volume.name}", f"({lookup}).State", "Online")
+        yield AsRead(common_guards.value_is(f"The state of {volume.name}", f"({lookup}).State", "Online"))
 
 
 def _volume_of(commands: WrittenLines) -> Volume:
@@ -175,7 +178,7 @@ def _volume_is_unused(commands: WrittenLines) -> Iterator[Guard]:
 
 
 @NO_WAY_BACK.register("Stop-ClusterResource", "Suspend-ClusterResource")
-def _no_other_vm_runs(commands: WrittenLines) -> Iterator[str]:
+def _no_other_vm_runs(commands: WrittenLines) -> Iterator[AsRead]:
     if commands.has("-RedirectedAccess"):
         return  # Its VMs keep running.
     cluster = commands.cluster
@@ -184,11 +187,11 @@ def _no_other_vm_runs(commands: WrittenLines) -> Iterator[str]:
     guard = f"Assert-NoVMOnVolume {quoted(volume.path)} -Running"
     if saved := quoted_list(cluster.vms[vm].name for vm in users_of(cluster, volume.id)):
         guard += f" -Except {saved}"
-    yield guard
+    yield AsRead(guard)
 
 
 @NO_WAY_BACK.register("Resize-Partition")
-def _partition_is_online(commands: WrittenLines) -> Iterator[str]:
+def _partition_is_online(commands: WrittenLines) -> Iterator[AsRead]:
     if not isinstance(commands.request, ExtendLun):
         yield from _is_online(commands.cluster, _volume_of(commands).id)
     elif volume := commands.request.extension(commands.cluster).volume:
@@ -196,12 +199,13 @@ def _partition_is_online(commands: WrittenLines) -> Iterator[str]:
 
 
 @NO_WAY_BACK.register("Resize-VirtualDisk", "Resize-StorageTier")
-def _pool_is_repaired(commands: WrittenLines) -> Iterator[str]:
-    yield from common_guards.pool_is_repaired(commands.cluster)
+def _pool_is_repaired(commands: WrittenLines) -> Iterator[Guard]:
+    for line in common_guards.pool_is_repaired(commands.cluster):
+        yield Guard(line, tuple(rebalance_obstacles(commands.cluster)))
 
 
 @NO_WAY_BACK.register("Update-ClusterFunctionalLevel", "Update-StoragePool", "Stop-Cluster", "Remove-ClusterNode")
-def _all_nodes_are_up(commands: WrittenLines) -> Iterator[str]:
+def _all_nodes_are_up(commands: WrittenLines) -> Iterator[AsRead]:
     members = commands.cluster.member_nodes
     if names := quoted_list(node.name for node in members if node.state is NodeState.UP):
-        yield f"Assert-Node {names} Up"
+        yield AsRead(f"Assert-Node {names} Up")

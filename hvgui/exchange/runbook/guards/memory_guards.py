@@ -9,6 +9,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.corrected_records import with_vm_size
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.units import MIB
+from hvgui.exchange.runbook.core.guard import AsRead, BareLine, Checked
 from hvgui.exchange.runbook.core.guard_tables import LEFT_BEHIND, VM_NEEDS
 from hvgui.exchange.runbook.guards.common_guards import left_if
 from hvgui.requests.checks.memory.memory_checks import is_resized_while_running, rounded_settings
@@ -21,7 +22,7 @@ from hvgui.requests.vms.resize import ResizeVm
 @VM_NEEDS.register(SetMemory, RestartWithMemory, ResizeVm)
 def _can_have_the_sizes(
     request: SetMemory | RestartWithMemory | ResizeVm, cluster: Cluster, vm: VirtualMachine
-) -> Iterator[str]:
+) -> Iterator[BareLine]:
     if isinstance(request, SetMemory | RestartWithMemory):
         settings = rounded_settings(vm, request.settings)
     else:
@@ -30,7 +31,7 @@ def _can_have_the_sizes(
     yield from _node_has_extra_memory(cluster, vm, settings)
 
 
-def _sizes_stay_in_order(vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
+def _sizes_stay_in_order(vm: VirtualMachine, new: MemorySettings) -> Iterator[Checked]:
     # Only changed sizes are sent, and the real VM's others may not be the lab's anymore.
     old = vm.memory.settings
     if not (old.dynamic and new.dynamic):
@@ -41,7 +42,9 @@ def _sizes_stay_in_order(vm: VirtualMachine, new: MemorySettings) -> Iterator[st
     is_narrower = new.least_bytes > old.least_bytes or new.most_bytes < old.most_bytes
     if is_narrower or new.startup_bytes != old.startup_bytes:
         sentence = f"The startup memory of {vm.name} wouldn't be between its minimum and maximum."
-        yield stop_if(f"{minimum} -gt {startup} -or {startup} -gt {maximum}", f"{sentence} Read the cluster again.")
+        yield Checked(
+            stop_if(f"{minimum} -gt {startup} -or {startup} -gt {maximum}", f"{sentence} Read the cluster again.")
+        )
 
 
 def _size_afterward(name: str, old_bytes: int, new_bytes: int) -> str:
@@ -50,7 +53,7 @@ def _size_afterward(name: str, old_bytes: int, new_bytes: int) -> str:
     return f"{new_bytes // MIB}MB"
 
 
-def _node_has_extra_memory(cluster: Cluster, vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
+def _node_has_extra_memory(cluster: Cluster, vm: VirtualMachine, new: MemorySettings) -> Iterator[AsRead]:
     # A running VM isn't shut down for a size that it couldn't start with.
     old_bytes = vm.memory.settings.startup_bytes
     is_old_known = not source_of(cluster, Input.VM_MEMORY, vm).is_stand_in
@@ -59,7 +62,7 @@ def _node_has_extra_memory(cluster: Cluster, vm: VirtualMachine, new: MemorySett
     if is_old_known and new.startup_bytes > vm.assigned_bytes + cluster.free_bytes_on(vm.owner):
         return  # The lab doesn't count on that room either.
     more_megabytes = f"({new.startup_bytes // MIB} - $vm.MemoryAssigned / 1MB)"
-    yield f"if ($vm.MemoryAssigned) {{ Assert-Memory $vm.ComputerName {more_megabytes} }}"
+    yield AsRead(f"if ($vm.MemoryAssigned) {{ Assert-Memory $vm.ComputerName {more_megabytes} }}")
 
 
 @LEFT_BEHIND.register(SetMemory)

@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.runbook.core.guard import Guard
+from hvgui.exchange.runbook.core.guard import AsRead, Checked, Guard
 from hvgui.exchange.runbook.core.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.guards.common_guards import count_is, value_is
 from hvgui.requests.core.powershell import (
@@ -49,48 +49,48 @@ def _name_is_free(cluster: Cluster, name: str, node: NodeId) -> Guard:
 
 
 @VM_NEEDS.register(AddAdapter, SetAdapter)
-def _switch_exists(request: AddAdapter | SetAdapter, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _switch_exists(request: AddAdapter | SetAdapter, cluster: Cluster, vm: VirtualMachine) -> Iterator[AsRead]:
     switch = switch_named(cluster, request.switch or "")
     if switch is not None and switch.is_on(vm.owner):
         switches = f"Get-VMSwitch -ComputerName $vm.ComputerName | {where_name_is(switch.name)}"
-        yield count_is(f"switches named {switch.name} on the node of {vm.name}", switches, 1)
+        yield AsRead(count_is(f"switches named {switch.name} on the node of {vm.name}", switches, 1))
 
 
 @VM_NEEDS.register(RenameVm)
-def _role_can_be_renamed(request: RenameVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _role_can_be_renamed(request: RenameVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     name = request.role_after(vm)
     if vm.highly_available and name.casefold() != vm.role_name.casefold():
-        yield _role_name_is_free(name)
+        yield Checked(_role_name_is_free(name))
 
 
 @VM_NEEDS.register(MakeHighlyAvailable)
-def _role_can_be_added(_request: MakeHighlyAvailable, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _role_can_be_added(_request: MakeHighlyAvailable, cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     if is_2012(cluster):
-        yield value_is(f"The clustering of {vm.name}", "$vm.IsClustered", False)
-        yield _role_name_is_free(vm.name)
+        yield Checked(value_is(f"The clustering of {vm.name}", "$vm.IsClustered", False))
+        yield Checked(_role_name_is_free(vm.name))
 
 
 @NEEDS.register(NewVm)
-def _vm_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
+def _vm_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[Checked]:
     if request.located(cluster).is_clustered:
-        yield _role_name_is_free(request.name)
+        yield Checked(_role_name_is_free(request.name))
     if switch := switch_name(cluster, new_machine(cluster, request).adapters[0]):
-        yield _switch_count_is(cluster, request.node, switch, 1)
+        yield Checked(_switch_count_is(cluster, request.node, switch, 1))
 
 
 @NEEDS.register(AddSwitch)
-def _switch_name_is_free(request: AddSwitch, cluster: Cluster) -> Iterator[str]:
+def _switch_name_is_free(request: AddSwitch, cluster: Cluster) -> Iterator[AsRead]:
     """Check that no switch has the name yet, because Hyper-V would create a second one."""
     new_switch = request.made(cluster)
     existing = switch_named(cluster, request.name)
     for node in cluster.nodes:
         has_it = existing is not None and existing.is_on(node)
         if new_switch.is_on(node) and not has_it:
-            yield _switch_count_is(cluster, node, request.name, 0)
+            yield AsRead(_switch_count_is(cluster, node, request.name, 0))
 
 
 @NEEDS.register(SetSwitch, RemoveSwitch)
-def _each_node_has_the_switch(request: SetSwitch | RemoveSwitch, cluster: Cluster) -> Iterator[str]:
+def _each_node_has_the_switch(request: SetSwitch | RemoveSwitch, cluster: Cluster) -> Iterator[Checked]:
     switch = switch_named(cluster, request.switch)
     if switch is None:
         return
@@ -98,15 +98,15 @@ def _each_node_has_the_switch(request: SetSwitch | RemoveSwitch, cluster: Cluste
     if isinstance(request, RemoveSwitch) and request.nodes:
         nodes = list(request.nodes)
     for node in nodes:
-        yield _switch_count_is(cluster, node, switch.name, 1)
+        yield Checked(_switch_count_is(cluster, node, switch.name, 1))
         if isinstance(request, SetSwitch) and request.name and request.name.casefold() != switch.name.casefold():
-            yield _switch_count_is(cluster, node, request.name, 0)
+            yield Checked(_switch_count_is(cluster, node, request.name, 0))
 
 
 @NEEDS.register(SetGroupSet)
-def _providers_exist(request: SetGroupSet, _cluster: Cluster) -> Iterator[str]:
+def _providers_exist(request: SetGroupSet, _cluster: Cluster) -> Iterator[Checked]:
     for name in request.after:
-        yield count_is(f"sets named {name}", f"Get-ClusterGroupSet | {where_name_is(name)}", 1)
+        yield Checked(count_is(f"sets named {name}", f"Get-ClusterGroupSet | {where_name_is(name)}", 1))
 
 
 def _role_name_is_free(name: str) -> str:

@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab
 from hvgui.cluster.rules.vms.partners import StandIns, Stop
 from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.runbook.core.guard import Lookup
 from hvgui.exchange.runbook.core.guard_tables import VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.core.plan import RunbookStep, with_roles_by_id
 from hvgui.exchange.runbook.core.step_parts import role_ids
@@ -75,9 +76,9 @@ def _describe(cluster: Cluster, partner: VirtualMachine, has_heartbeat: bool) ->
 
 
 @VM_STATE_NEEDS.register(*RESTARTS)
-def _save_guest(_request: Request, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+def _save_guest(_request: Request, cluster: Cluster, _vm: VirtualMachine) -> Iterator[Lookup]:
     if is_2012(cluster):
-        yield _SAVE_GUEST
+        yield Lookup(_SAVE_GUEST)
 
 
 @VM_RESULTS.register(*RESTARTS)

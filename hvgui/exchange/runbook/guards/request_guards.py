@@ -15,7 +15,7 @@ from hvgui.cluster.rules.network.switches import switch_named
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.core.guard import Declared, Guard
+from hvgui.exchange.runbook.core.guard import AsRead, Checked, Declared, Guard, Lookup, Unseen
 from hvgui.exchange.runbook.core.guard_tables import NEEDS, RESULTS
 from hvgui.exchange.runbook.core.plan import constant_assignments
 from hvgui.exchange.runbook.guards import import_guards  # noqa: F401  registers its guards
@@ -95,26 +95,26 @@ def preconditions(request: Request, cluster: Cluster) -> Iterator[Declared]:
 
 
 @NEEDS.register(switches.SetSwitch)
-def _save_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[str]:
+def _save_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[Lookup]:
     if _is_rebound(request, cluster):
-        yield f"Save-Value {_bound_adapters(cluster, request.switch)}"
+        yield Lookup(f"Save-Value {_bound_adapters(cluster, request.switch)}")
 
 
 @NEEDS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, failover_policy.SetGroupSet)
 def _roles_have_their_names(
     request: affinity.AddAffinityRule | affinity.SetAffinityRule | failover_policy.SetGroupSet, cluster: Cluster
-) -> Iterator[str]:
+) -> Iterator[AsRead]:
     """Check the names of the roles, because the cmdlets of rules and sets can't find a role by its ID."""
     for vm_id in request.vms or ():
         vm = cluster.vms.get(vm_id)
         if vm is not None and vm.highly_available:
-            yield value_is(f"The role of {vm.name}", f"({get_role(cluster, vm.id)}).Name", vm.role_name)
+            yield AsRead(value_is(f"The role of {vm.name}", f"({get_role(cluster, vm.id)}).Name", vm.role_name))
 
 
 @NEEDS.register(pool.CreateVolume)
-def _volume_name_is_free(request: pool.CreateVolume, cluster: Cluster) -> Iterator[str]:
+def _volume_name_is_free(request: pool.CreateVolume, cluster: Cluster) -> Iterator[Checked]:
     if cluster.pool.exists:
-        yield _pool_disks(request.name.strip(), 0)
+        yield Checked(_pool_disks(request.name.strip(), 0))
 
 
 @NEEDS.register(DeleteDetachedDisk)
@@ -125,13 +125,13 @@ def _is_still_detached(request: DeleteDetachedDisk, cluster: Cluster) -> Iterato
 
 
 @NEEDS.register(shared_volumes.MoveLun)
-def _no_other_disk_moves(request: shared_volumes.MoveLun, cluster: Cluster) -> Iterator[str]:
+def _no_other_disk_moves(request: shared_volumes.MoveLun, cluster: Cluster) -> Iterator[Unseen]:
     lun = cluster.luns.get(request.lun)
     if lun is not None and lun.use is not LunUse.WITNESS:
         known = quoted_list(lun_name(cluster, other.id) for other in cluster.luns.values())
         unknown = f"$_.OwnerGroup.GroupType -eq 'AvailableStorage' -and @({known}) -notcontains $_.Name"
         disks = each_of(f"Get-ClusterResource | Where-Object {{ {unknown} }}", "$_.Name")
-        yield value_is("The list of disks that would move too but aren't in the lab", disks, "")
+        yield Unseen(value_is("The list of disks that would move too but aren't in the lab", disks, ""))
 
 
 def cluster_property_guards(commands: Iterable[str]) -> Iterator[str]:

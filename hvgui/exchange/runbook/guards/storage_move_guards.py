@@ -12,7 +12,14 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage.base_images import all_images_of
 from hvgui.cluster.rules.storage.file_users import disk_files, real_path
-from hvgui.exchange.runbook.core.guard import Declared, Guard, Obstacle, WayPast
+from hvgui.exchange.runbook.core.guard import (
+    AsRead,
+    Declared,
+    Guard,
+    Obstacle,
+    Unseen,
+    WayPast,
+)
 from hvgui.exchange.runbook.core.guard_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.core.plan import ONE
 from hvgui.exchange.runbook.guards.file_guards import own_files_guard
@@ -55,12 +62,12 @@ def _files_can_move(request: MoveStorage, cluster: Cluster, vm: VirtualMachine) 
         yield own_files_guard("Assert-OwnFiles $vm 'move'", cluster, vm, list(disk_files(vm)), "move")
         # The request's own check warns of the images that the lab knows.
         if vm.disks and not all_images_of(cluster, vm):
-            yield "Assert-NoBaseImage $vm"
+            yield Unseen("Assert-NoBaseImage $vm")
         return
     for disk in request.moved_disks(cluster, vm):
         drive = f"-Drive ({get_drive('$vm', disk.slot)}{ONE})"
         if path := real_path(vm, merged_file(vm, disk)):
-            yield f"Assert-Files $vm {quoted(path)} {drive}"
+            yield AsRead(f"Assert-Files $vm {quoted(path)} {drive}")
         line = f"Assert-OwnFiles $vm 'move' -Drive {_drives_at(disk.slot)}"
         yield own_files_guard(line, cluster, vm, files_of_disk(vm, disk), "move")
 
@@ -71,7 +78,7 @@ def _files_can_arrive(request: MoveStorage, cluster: Cluster, vm: VirtualMachine
         return
     if request.moves_parts(vm):
         for slot, folder in relocation(cluster, vm, request).folder_by_slot.items():
-            yield f"Assert-CanArrive $vm {quoted(folder)} -Drive {_drives_at(slot)}"
+            yield Unseen(f"Assert-CanArrive $vm {quoted(folder)} -Drive {_drives_at(slot)}")
         return
     # Hyper-V puts the disks of a whole VM into a subfolder.
     disk_folder = f"{request.destination(cluster, vm)}\\{USUAL_DISK_FOLDER}"

@@ -27,7 +27,7 @@ from hvgui.cluster.rules.vms.automatic_checkpoints import (
 )
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.windows_paths import parent_folder
-from hvgui.exchange.runbook.core.guard import Declared, Guard, as_guard
+from hvgui.exchange.runbook.core.guard import AsRead, BareLine, Checked, Declared, Guard, Lookup, Unseen, as_guard
 from hvgui.exchange.runbook.core.guard_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.core.plan import ONE
 from hvgui.exchange.runbook.guards.common_guards import (
@@ -126,7 +126,7 @@ def vm_preconditions(request: Request, cluster: Cluster) -> list[Declared]:
     return [vm_into_variable(cluster, vm), *guards]
 
 
-def keeps_mark_of_system_center(request: Request, cluster: Cluster) -> Iterator[str]:
+def keeps_mark_of_system_center(request: Request, cluster: Cluster) -> Iterator[BareLine]:
     """Yield the guard that new notes drop no ID of System Center. The lab lacks it unless all notes were read."""
     vm = request.vm_in(cluster)
     if not isinstance(request, SetNotes) or vm is None or not is_2012(cluster):
@@ -134,7 +134,7 @@ def keeps_mark_of_system_center(request: Request, cluster: Cluster) -> Iterator[
     yield vm_into_variable(cluster, vm)
     marks = f'[regex]::Matches("$($vm.Notes)", {quoted(SYSTEM_CENTER_MARK)})'
     omitted = f"{marks} | Where-Object {{ -not {quoted(request.notes_after(vm.notes))}.Contains($_.Value) }}"
-    yield count_is(f"texts of System Center that the notes of {vm.name} would lose", omitted, 0)
+    yield Unseen(count_is(f"texts of System Center that the notes of {vm.name} would lose", omitted, 0))
 
 
 @VM_STATE_NEEDS.register(*_NEED_THE_FILES)
@@ -151,35 +151,35 @@ def _is_not_merging_after_stop(request: Request, cluster: Cluster, vm: VirtualMa
 
 
 @VM_STATE_NEEDS.register(DeleteVm)
-def _is_not_running(_request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _is_not_running(_request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     # A saved state is only lost where the rehearsal has said so.
     states = ["Off", "OffCritical"] if vm.state is VmState.OFF else ["Off", "Saved", "OffCritical"]
-    yield value_is(f"The state of {vm.name}", "$vm.State", states, "-OneOf")
+    yield Checked(value_is(f"The state of {vm.name}", "$vm.State", states, "-OneOf"))
 
 
 @VM_NEEDS.register(DeleteVm, RemoveDisk)
-def _has_as_many_disks(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _has_as_many_disks(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[AsRead]:
     if vm.disks:
-        yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
+        yield AsRead(count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks)))
 
 
 @VM_NEEDS.register(AddController, RemoveController)
-def _has_as_many_controllers(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _has_as_many_controllers(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[AsRead]:
     # An inventory can lack their number, so the lab may be wrong.
-    yield count_is(f"SCSI controllers of {vm.name}", "$vm | Get-VMScsiController", vm.scsi_controller_count)
+    yield AsRead(count_is(f"SCSI controllers of {vm.name}", "$vm | Get-VMScsiController", vm.scsi_controller_count))
 
 
 @VM_NEEDS.register(RemoveController)
-def _controller_is_empty(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _controller_is_empty(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Checked]:
     last = vm.scsi_controller_count - 1
     drives = f"($vm | Get-VMScsiController -ControllerNumber {last}{ONE}).Drives | Where-Object {{ $_ }}"
-    yield count_is(f"drives on SCSI controller {last} of {vm.name}", drives, 0)
+    yield Checked(count_is(f"drives on SCSI controller {last} of {vm.name}", drives, 0))
 
 
 @VM_NEEDS.register(SetAdapter, RemoveAdapter)
-def _has_as_many_adapters(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _has_as_many_adapters(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[AsRead]:
     if len(vm.adapters) > 1:  # they are found by their positions
-        yield count_is(f"network adapters of {vm.name}", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
+        yield AsRead(count_is(f"network adapters of {vm.name}", "$vm | Get-VMNetworkAdapter", len(vm.adapters)))
 
 
 def merged_file(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
@@ -190,27 +190,27 @@ def merged_file(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
 
 
 @VM_NEEDS.register(OneSnapshot)
-def _has_checkpoint(request: OneSnapshot, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _has_checkpoint(request: OneSnapshot, cluster: Cluster, vm: VirtualMachine) -> Iterator[AsRead]:
     checkpoint = request.found(cluster)
     if checkpoint is not None and has_made_up_name(checkpoint):
-        yield _automatic_checkpoints_guard(vm)
+        yield AsRead(_automatic_checkpoints_guard(vm))
     elif checkpoint is not None:
-        yield from _guardpoint_guards(vm, [checkpoint.name])
+        yield from map(AsRead, _guardpoint_guards(vm, [checkpoint.name]))
 
 
 @VM_NEEDS.register(RevertVm)
-def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    yield _parent_guardpoint_guard(vm)
+def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[AsRead]:
+    yield AsRead(_parent_guardpoint_guard(vm))
 
 
 @VM_STATE_NEEDS.register(ApplySnapshot, RevertVm)
-def _save_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
-    yield f"Save-Value {_DISK_FILES}"
+def _save_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[Lookup]:
+    yield Lookup(f"Save-Value {_DISK_FILES}")
 
 
 @VM_STATE_NEEDS.register(TakeSnapshot)
-def _save_base(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
-    yield f"Save-Value {_BASE}"
+def _save_base(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[Lookup]:
+    yield Lookup(f"Save-Value {_BASE}")
 
 
 def vm_result_guards(
@@ -349,9 +349,9 @@ def vm_lookup(cluster: Cluster, vm: VirtualMachine) -> str:
     return f"{lookup}{ONE}"
 
 
-def vm_into_variable(cluster: Cluster, vm: VirtualMachine) -> str:
+def vm_into_variable(cluster: Cluster, vm: VirtualMachine) -> Lookup:
     """Return the command that puts a VM into `$vm`."""
-    return f"$vm = {vm_lookup(cluster, vm)}"
+    return Lookup(f"$vm = {vm_lookup(cluster, vm)}")
 
 
 def _state_guards(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:

@@ -11,7 +11,7 @@ from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_che
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.runbook.core.cmdlet_registry import WrittenLines
-from hvgui.exchange.runbook.core.guard import lines_of, obstacles_in
+from hvgui.exchange.runbook.core.guard import AsRead, Unseen, lines_of, obstacles_in
 from hvgui.exchange.runbook.core.plan import (
     RunbookStep,
     unattended_commands,
@@ -170,7 +170,7 @@ def batch_drain_step(
         *_are_not_paused(cluster, nodes),
         *drain_guards.others_have_room(cluster, nodes, staying_bytes),
         *drain_guards.vms_can_leave(cluster, nodes),
-        *(f"$null = Get-StorageMaintenance {node_list(cluster, (node,))}" for node in with_drives),
+        *(Unseen(f"$null = Get-StorageMaintenance {node_list(cluster, (node,))}") for node in with_drives),
         *drain_guards.nothing_is_in_the_way(cluster, nodes),
         *drain_guards.is_healthy(cluster, (*stopped, *stops)),
         *_space_for_stops(cluster, stops),
@@ -194,13 +194,13 @@ def batch_drain_step(
     return with_hosts(_undoing_drain(step, cluster, nodes), cluster)
 
 
-def _are_not_paused(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
+def _are_not_paused(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[AsRead]:
     """A node that is paused before the first attempt is somebody else's, and mustn't be resumed for a new drain."""
     if up := [node for node in nodes if cluster.nodes[node].state is NodeState.UP]:
-        yield common_guards.on_first_attempt(nodes_are(cluster, up, "Up"))
+        yield AsRead(common_guards.on_first_attempt(nodes_are(cluster, up, "Up")))
 
 
-def _space_for_stops(cluster: Cluster, stops: Mapping[VmId, VmRequest]) -> Iterator[str]:
+def _space_for_stops(cluster: Cluster, stops: Mapping[VmId, VmRequest]) -> Iterator[Unseen]:
     saved = []
     shut_down = []
     for vm, stop in stops.items():
@@ -209,9 +209,9 @@ def _space_for_stops(cluster: Cluster, stops: Mapping[VmId, VmRequest]) -> Itera
         else:
             shut_down.append(cluster.vms[vm])
     if saved:
-        yield save_guard(cluster, saved)
+        yield Unseen(save_guard(cluster, saved))
     if guard := stop_guard(cluster, shut_down):
-        yield guard
+        yield Unseen(guard)
 
 
 def _waits_after_stops(cluster: Cluster, stops: Collection[VmId]) -> Iterator[str]:

@@ -12,7 +12,15 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.vms.boots import next_boot_seconds
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.runbook.core.cmdlet_registry import WrittenLines
-from hvgui.exchange.runbook.core.guard import Declared, Guard, Obstacle, lines_of, obstacles_in
+from hvgui.exchange.runbook.core.guard import (
+    AsRead,
+    Checked,
+    Declared,
+    Guard,
+    Obstacle,
+    lines_of,
+    obstacles_in,
+)
 from hvgui.exchange.runbook.core.plan import (
     RunbookStep,
     StepForecast,
@@ -371,7 +379,7 @@ def _states_before(request: Request, cluster: Cluster, *, is_placed: bool) -> It
     """Return the guards that must pass before a request."""
     vm = _clustered_vm(request, cluster)
     if vm is not None:
-        yield common_guards.vm_is(cluster, vm.id, on=vm.owner if is_placed else None)
+        yield AsRead(common_guards.vm_is(cluster, vm.id, on=vm.owner if is_placed else None))
     yield from _STATES_BEFORE.of(request, cluster, is_placed)
 
 
@@ -382,18 +390,18 @@ def _target_is_ready(
     if (vm := _clustered_vm(request, cluster)) is not None:
         yield Guard(common_guards.node_is(cluster, request.to, "Up"), is_early=not isinstance(request, LiveMigrate))
         if vm.state.holds_memory:
-            yield from common_guards.has_memory_for(cluster, request.to, vm)
-        yield from common_guards.has_storage(cluster)
+            yield from map(Checked, common_guards.has_memory_for(cluster, request.to, vm))
+        yield from map(AsRead, common_guards.has_storage(cluster))
 
 
 @_STATES_BEFORE.register(StartVm)
-def _node_has_memory(request: StartVm, cluster: Cluster, is_placed: bool) -> Iterator[str]:
+def _node_has_memory(request: StartVm, cluster: Cluster, is_placed: bool) -> Iterator[Checked]:
     if is_placed and (vm := _clustered_vm(request, cluster)) is not None:
-        yield from common_guards.has_memory_for(cluster, vm.owner, vm, at_start=True)
+        yield from map(Checked, common_guards.has_memory_for(cluster, vm.owner, vm, at_start=True))
 
 
 @_STATES_BEFORE.register(NodeRequest)
-def _node_is_as_in_lab(request: NodeRequest, cluster: Cluster, _is_placed: bool) -> Iterator[str]:
+def _node_is_as_in_lab(request: NodeRequest, cluster: Cluster, _is_placed: bool) -> Iterator[AsRead]:
     # Sources disagree on the state of a quarantined node, and without quorum there is no response.
     if isinstance(request, ClearQuarantine | ForceQuorum) or not _is_member(cluster, request.node):
         return
@@ -401,13 +409,13 @@ def _node_is_as_in_lab(request: NodeRequest, cluster: Cluster, _is_placed: bool)
         return  # The guards of its drain know that a repeated step finds the node paused.
     states = {NodeState.UP: "Up", NodeState.PAUSED: "Paused", NodeState.DOWN: "Down"}
     if state := states.get(cluster.nodes[request.node].state):
-        yield common_guards.node_is(cluster, request.node, state)
+        yield AsRead(common_guards.node_is(cluster, request.node, state))
 
 
 @_STATES_BEFORE.register(EvictNode)
-def _node_is_empty(request: EvictNode, cluster: Cluster, _is_placed: bool) -> Iterator[str]:
+def _node_is_empty(request: EvictNode, cluster: Cluster, _is_placed: bool) -> Iterator[Checked]:
     if _is_member(cluster, request.node):
-        yield common_guards.is_drained(cluster, request.node)
+        yield Checked(common_guards.is_drained(cluster, request.node))
 
 
 def _has_power(cluster: Cluster, node: NodeId) -> bool:

@@ -32,6 +32,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.network.adapters import RemoveAdapter
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm, TurnOffVm
@@ -44,6 +45,7 @@ SLOT = vm_on(0).disks[0].slot
 DRAIN = DrainNode(0)
 FAILBACK = ResumeNode(0, failback=True)
 MOVE_FILES = MoveStorage(0, 1)
+EXTEND = ExtendVolume(0, 64 * TIB)
 EXPAND = ExpandDisk(0, SLOT, 60 * GIB)
 DELETE = DeleteVm(0, delete_files=True)
 COPY = CloneVm(0, "COPY", "00000000-0000-0000-0000-000000000099", volume=1)
@@ -199,6 +201,8 @@ TABLE = (
         ("weak-drive", "drive 1 of NODE1", REPAIR)),
     row("pool moves data", DRAIN, on_pool, (rebalancing(1e8),), ("pool-busy", pool_record(4).name, WAITING)),
     row("pool will move data later", DRAIN, on_pool, (rebalancing(0.0),)),
+    row("extension in a quiet pool", EXTEND, on_pool, ()),
+    row("extension in a busy pool", EXTEND, on_pool, (rebalancing(1e8),), ("pool-busy", pool_record(4).name, WAITING)),
 
     row("ordinary move of files", MOVE_FILES, on_san, ()),
     row("two storage moves run", MOVE_FILES, on_san, (storage_move_of(1), storage_move_of(2)),
