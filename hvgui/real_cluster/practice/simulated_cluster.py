@@ -20,6 +20,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState, with_listing
 from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, disk_latency_seconds, disks_in_use
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, quorum_status
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.rules.vms.roles import role_mates
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -52,7 +53,6 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import ResetVm
-from hvgui.requests.vms.settings import checkpoint_type
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
 DEFAULT_START_MS = 1_793_610_000_000

@@ -15,12 +15,12 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.rules.vms.disk_identity import first_file_of, original_path_of
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import GIB, MIB, format_seconds
 from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.vms.settings import checkpoint_type
 
 
 class ChangeSubject(enum.Enum):

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import IntegrationService, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.requests.checks.storage.storage_checks import storage_pause_seconds
@@ -20,7 +21,6 @@ from hvgui.requests.vms.settings import (
     START_IN_POWERSHELL,
     STOP_IN_POWERSHELL,
     boot_devices,
-    checkpoint_type,
 )
 
 StatedValues = dict[str, str | int | bool]

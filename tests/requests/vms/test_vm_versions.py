@@ -14,6 +14,7 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.vm_settings import CheckpointType, Guest, IntegrationService, MemorySettings, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.core.problems import Problem, Severity
@@ -22,7 +23,7 @@ from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
-from hvgui.requests.vms.settings import SetCheckpointType, UpdateVmVersion, checkpoint_type
+from hvgui.requests.vms.settings import SetCheckpointType, UpdateVmVersion
 from hvgui.requests.vms.snapshots import TakeSnapshot, memory_to_keep
 from tests.harness.clusters.small_cluster import small_record, small_vm
 

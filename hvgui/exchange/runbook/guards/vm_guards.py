@@ -20,6 +20,7 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.rules.vms.automatic_checkpoints import (
     checkpoint_merged_by_stop,
     has_made_up_name,
@@ -85,7 +86,6 @@ from hvgui.requests.vms.settings import (
     RenameVm,
     SetNotes,
     boot_devices,
-    checkpoint_type,
     get_service,
 )
 from hvgui.requests.vms.snapshots import (

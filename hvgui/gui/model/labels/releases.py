@@ -6,9 +6,8 @@ from hvgui.cluster.records.vm_settings import CheckpointType, DeviceKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Profile, capabilities
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.versions import has_next, next_release, version_of
+from hvgui.cluster.rules.versions import checkpoint_type, has_next, next_release, version_of
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.vms.settings import checkpoint_type
 
 CHECKPOINT_TYPES = {
     CheckpointType.PRODUCTION: "Production or standard",

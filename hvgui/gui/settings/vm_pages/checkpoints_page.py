@@ -8,6 +8,7 @@ from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.snapshots import file_bytes, shown, taken_text
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.commands import COMMANDS
@@ -19,7 +20,7 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.settings import SetCheckpointType, SetDomainController, checkpoint_type
+from hvgui.requests.vms.settings import SetCheckpointType, SetDomainController
 
 _MAX_NAMED = 12
 _NOTES = {

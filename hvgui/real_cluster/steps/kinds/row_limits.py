@@ -15,6 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
 from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.rules.vms.boot_order import boot_order_of
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE
@@ -28,7 +29,7 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.storage.expand_disk import ExpandDisk
-from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType, SetNotes, SetStartOrder, checkpoint_type
+from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType, SetNotes, SetStartOrder
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
 
 NO_FILE_IS_DELETED = Problem(

@@ -9,13 +9,13 @@ from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import by_id, shown, shown_parent
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.versions import checkpoint_type
 from hvgui.cluster.rules.vms.boot_order import boot_order_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import FactSubject, StepFact, changed_facts, memory_values
 from hvgui.exchange.runbook.guards.drift_guards import JUST_STARTED_SECONDS, words_of_notes
 from hvgui.real_cluster.steps.readings.evidence import GoalInReading
-from hvgui.requests.vms.settings import checkpoint_type
 
 SAME_START_MS = 1000 * JUST_STARTED_SECONDS
 """Readings work out when a VM started from its uptime, and don't tell two starts apart that are this close."""
