@@ -99,7 +99,7 @@ def _of_space_for_disks(dialog: JobDialog) -> Iterator[Pair]:
                     yield Pair("the space with the job", with_job, volume.used_bytes + new_bytes, _GROWTH_SHARE)
                     continue
                 # A small new file is lost in what the guests write meanwhile, but its band isn't.
-                whole_bytes = sum(disk.size_bytes for disk in disks if disk.volume == volume.id)
+                whole_bytes = sum(disk.size_bytes for disk in dialog.job.added.created if disk.volume == volume.id)
                 expected_bytes = max(with_job, min(volume.used_bytes + whole_bytes, chart.limit))
                 yield Pair("the space with full files", chart.fully_grown[0][1], expected_bytes, _GROWTH_SHARE)
 

@@ -23,7 +23,8 @@ from hvgui.gui.jobs.real_writing.curves import measured_view
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.graph_dialog import MIN_GRAPH_HEIGHT
 
 _MIN_PLOT_HEIGHT = 80
 """As that of the space below it."""
@@ -39,7 +40,9 @@ class AddDiskGraphs(QWidget):
         self.stage = QWidget(self)
         self.graph = JobGraph(job, self.stage, plot_height=_MIN_PLOT_HEIGHT)
         self.space = SpaceLane(job, self.stage)
-        self.stage.setLayout(vbox((self.graph, 1), (self.space, 1), margins=0, spacing=8))
+        lanes = hbox(vbox((self.graph, 1), (self.space, 1), margins=0, spacing=8), margins=0)
+        lanes.addStrut(MIN_GRAPH_HEIGHT)  # For a single lane. Two need more.
+        self.stage.setLayout(lanes)
         self.column = vbox(self.slots, (self.stage, 1), margins=0, spacing=10)
         self.setLayout(self.column)
         self._write: GuestWriteJob | None = None
