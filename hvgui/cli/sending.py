@@ -1,7 +1,9 @@
 """What `hvgui report` and `hvgui follow` share: where to send, which risks to keep quiet about, and why they stop."""
 
 import argparse
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,11 +13,32 @@ if TYPE_CHECKING:
     from hvgui.exchange.delivery.backlog import Addressee
     from hvgui.lab.daily.risks import LabRisks
 
+_QUOTE_PATHS = "Check the flags, and put a path with spaces in quotes."
+
 
 def add_sending_arguments(parser: argparse.ArgumentParser, sent: str) -> None:
     """Declare `--notify` and `--risks`. `sent` names what the command sends."""
     parser.add_argument("--notify", type=Path, metavar="FILE", help=f"send {sent} to the addresses in this file")
     parser.add_argument("--risks", type=Path, metavar="LAB", help="keep quiet about the risks accepted in this lab")
+
+
+def send_wrong_arguments(
+    arguments: Sequence[str], mistake: str, send: Callable[[argparse.Namespace, BadInputError], None]
+) -> None:
+    """Send why a command line is refused, if it names addresses. A task's path without quotes is such a mistake."""
+    lenient = argparse.ArgumentParser(add_help=False, allow_abbrev=False, exit_on_error=False)
+    lenient.add_argument("--notify", type=Path, nargs="?")
+    lenient.add_argument("--record", type=Path, nargs="?")
+    lenient.add_argument("--practice", action="store_true")
+    lenient.add_argument("--check", action="store_true")
+    with suppress(argparse.ArgumentError, BadInputError):
+        options, _ = lenient.parse_known_args(arguments)
+        if options.notify is None:
+            return
+        # Any later word may be the value of a flag.
+        options.cluster = None if arguments[0].startswith("-") or "://" in arguments[0] else arguments[0]
+        without_addresses = re.sub(r"\S*://.*", "(an address)", mistake)
+        send(options, BadInputError(f"The command line has a mistake: {without_addresses}. {_QUOTE_PATHS}"))
 
 
 def read_recipients(path: Path | None) -> list[Addressee]:
@@ -50,7 +73,7 @@ def kept_path(options: argparse.Namespace, suffix: str) -> Path:
 
 def entered_name(options: argparse.Namespace) -> str:
     """Return what a message calls the cluster before it has been read."""
-    return Path(options.cluster or "").name or "Practice cluster"
+    return Path(options.cluster or "").name or ("Practice cluster" if options.practice else "hvgui")
 
 
 def cause_of_stop(error: Exception) -> str:

@@ -2,6 +2,7 @@
 
 import errno
 import os
+import re
 import signal
 from collections.abc import Iterator
 from pathlib import Path
@@ -36,7 +37,7 @@ def web(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[WebServer]:
 @pytest.mark.parametrize(
     ("arguments", "cause"),
     [
-        ("report missing.json --record a.hvrec --only-news", "missing.json"),
+        ("report missing.json --record a.hvrec --only-news", "missing.json doesn't exist"),
         ("report --practice --risks renamed.hvlab", "renamed.hvlab"),
         ("report --practice --record gone/a.hvrec", "the folder gone doesn't exist"),
         ("follow --practice --risks renamed.hvlab", "renamed.hvlab"),
@@ -48,6 +49,26 @@ def test_cause_is_sent_by_each_report_and_once_by_follow(web: WebServer, argumen
         assert main([*arguments.split(), *NOTIFY]) == 2
     assert [cause in post["message"] for post in web.posts] == [True] * (2 if "report" in arguments else 1)
     assert "Line 1 isn't an address" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("arguments", "sent"),
+    [
+        ("report OFFICE --record My reports/a.hvrec", ["OFFICE: .* reports/a.hvrec"] * 2),
+        ("report --risks", ["hvgui: .* --risks"] * 2),
+        ("report OFFICE mailtos://me:s3cret@mail", ["an address"] * 2),
+        ("follow --practice --seconds ten", ["Practice cluster: .* 'ten'"]),
+        ("follow --practice --check --anonymise", []),
+    ],
+)
+def test_mistake_in_the_command_line_is_sent(web: WebServer, arguments: str, sent: list[str], capsys) -> None:
+    for _ in range(2):
+        with pytest.raises(SystemExit, match="2"):
+            main([*arguments.split(), *NOTIFY])
+    for pattern, post in zip(sent, web.posts, strict=True):
+        assert re.search(pattern, f"{post['title']} {post['message']}")
+    assert "s3cret" not in str(web.posts)
+    assert "usage: hvgui" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("command", [report, follow])

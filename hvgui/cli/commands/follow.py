@@ -81,7 +81,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
         choices=("detail", "access"),
         help="with --practice --check: simulate that one query fails (detail), or that access is denied (access)",
     )
-    parser.set_defaults(run=run_follow)
+    parser.set_defaults(run=run_follow, send_mistake=_send_mistake)
 
 
 def run_follow(options: argparse.Namespace) -> int:
@@ -95,6 +95,15 @@ def run_follow(options: argparse.Namespace) -> int:
     if code == INTERRUPTED:
         return code
     return alerting.exit_code() or code
+
+
+def _send_mistake(options: argparse.Namespace, mistake: BadInputError) -> None:
+    """Raises BadInputError."""
+    if not options.check:
+        from hvgui.cli.alerting import Alerting
+
+        with Alerting(options):
+            raise mistake
 
 
 def _follow(options: argparse.Namespace, alerting: Alerting | None) -> int:

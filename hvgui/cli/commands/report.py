@@ -38,6 +38,7 @@ from hvgui.exchange.building.sample_catalog import sample_named
 from hvgui.exchange.delivery.backlog import Addressee, for_each_at_once
 from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
+from hvgui.exchange.files.file_status import why_not_a_file
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import FileKind, kind_of, unsupported_file_message
@@ -90,7 +91,7 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
     add("--json", action="store_true", help="print JSON instead of text")
     add("--force", action="store_true", help="replace OUT.html if it exists")
     add("--strict", action="store_true", help="exit with 1 on a critical finding, as hvgui health does")
-    parser.set_defaults(run=run_report)
+    parser.set_defaults(run=run_report, send_mistake=_send_mistake)
 
 
 def run_report(options: argparse.Namespace) -> int:
@@ -104,6 +105,10 @@ def run_report(options: argparse.Namespace) -> int:
             _send_stop(entered_name(options), cause, recipients)
         raise
     return BAD_INPUT if mistakes_among(recipients) else code
+
+
+def _send_mistake(options: argparse.Namespace, mistake: BadInputError) -> None:
+    _send_stop(entered_name(options), cause_of_stop(mistake), read_recipients(options.notify))
 
 
 def _send_stop(cluster: str, cause: str, recipients: Sequence[Addressee]) -> None:
@@ -145,6 +150,8 @@ def _check_options(options: argparse.Namespace) -> None:
     named_file = None
     if _names_file_or_sample(options.cluster):
         named_file = Path(options.cluster)
+        if sample_named(options.cluster) is None:
+            _check_readable(named_file)
         if message := unsupported_file_message(named_file, FileKind.INVENTORY, FileKind.RECORDING):
             raise BadInputError(message)
         if options.record is not None and not (named_file.is_file() and kind_of(named_file) is not FileKind.RECORDING):
@@ -161,6 +168,16 @@ def _check_options(options: argparse.Namespace) -> None:
         check_outputs([options.html], inputs, overwrite=options.force)
         if options.record is not None and options.html.resolve() == options.record.resolve():
             raise BadInputError(f"Can't write two different files as {options.html}. Enter another name for the page.")
+
+
+def _check_readable(path: Path) -> None:
+    """Later checks would take a file that is missing or locked for one of the wrong kind."""
+    try:
+        if why := why_not_a_file(path):
+            raise BadInputError(f"{path} {why}. Check its name, and whatever copies the inventory there.")
+        path.open("rb").close()
+    except OSError as error:
+        raise BadInputError(f"Can't read {path}: {(error.strerror or str(error)).lower()}.") from None
 
 
 def _names_file_or_sample(name: str | None) -> bool:
