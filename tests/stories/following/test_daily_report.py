@@ -87,6 +87,7 @@ def test_form_writes_an_address_that_is_only_saved_on_request(qtbot: QtBot, foll
     path = addresses_path(followed.session.following.recording)
     assert not path.exists()
     assert not dialog.sends_alerts.isEnabled()
+    assert dialog.addresses.document().firstBlock().layout().formats(), "The password is covered."
     dialog.save_button.click()
     assert len(recipients_of(path)) == 2
     assert "-RunLevel Highest" in dialog.copy_button.commands

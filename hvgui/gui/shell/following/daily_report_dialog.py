@@ -20,6 +20,7 @@ from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.inventory.own_rights import is_elevated
 from hvgui.exchange.reports.daily_report import DailyReport, body_lines
 from hvgui.gui.shell.following.mail_form import MailForm
+from hvgui.gui.shell.following.password_cover import PasswordCover
 from hvgui.gui.shell.following.sent_alerts import SentAlerts, addresses_path, remember_sending, sends_alerts
 from hvgui.gui.shell.new_instance import own_command
 from hvgui.gui.style.theme import set_tone
@@ -62,6 +63,7 @@ class DailyReportDialog(FormDialog):
         self.addresses = with_name(QPlainTextEdit(tabChangesFocus=True), "report addresses")
         self.addresses.setProperty("role", "field")
         self.addresses.setPlaceholderText(_PLACEHOLDER)
+        self._password_cover = PasswordCover(self.addresses.document())
         self.addresses.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.hour = hour_of_day("report time", tr("&Every day at"), _USUAL_HOUR)
         self.only_news = check_box("only news", tr("Only send if something is &new"), False)
