@@ -11,7 +11,10 @@ import pytest
 
 from hvgui.cli import main
 from hvgui.cli.alerting import Alerting
+from hvgui.cli.arguments import parse
 from hvgui.cli.commands import follow, report
+from hvgui.cluster.results.rating import Rating
+from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.recording.locks import writer_lock
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
@@ -148,3 +151,12 @@ def test_presence_ends_with_its_lock_and_looking_blocks_nobody() -> None:
         assert not Presence("another").is_announced()
         lock.release()
     assert not presence.is_announced()
+
+
+def test_follow_says_once_that_its_alerts_can_not_be_kept(web: WebServer) -> None:
+    Path("a.hvrec-alerted").mkdir()
+    with Alerting(parse(["follow", "--practice", "--record", "a.hvrec", *NOTIFY])) as alerting:
+        alerting._outbox.post([Message("HV01 is down", (), Rating.BAD)])
+        for _ in range(2):
+            alerting.tell_troubles()
+    assert [post["title"] for post in web.posts] == ["HV01 is down", "Practice cluster: Its alerts can't be kept"]

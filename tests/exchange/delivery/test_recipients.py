@@ -4,9 +4,11 @@ import io
 import json
 import logging
 import os
+import smtplib
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -247,3 +249,13 @@ def test_key_is_the_same_in_every_process() -> None:
         variables = os.environ | {"PYTHONHASHSEED": seed}
         printed = subprocess.check_output([sys.executable, "-c", program], env=variables, text=True)
         assert printed.split() == keys_of("one")
+
+
+def test_mailbox_in_a_copy_gets_one_mail(monkeypatch: pytest.MonkeyPatch) -> None:
+    envelopes = []
+    connection = Mock()
+    connection.sendmail = lambda _sender, mailboxes, *_rest, **_options: envelopes.append(list(mailboxes)) or {}
+    monkeypatch.setattr(smtplib, "SMTP", lambda *_arguments, **_options: connection)
+    for recipient in recipients_in(f"mailto://{HOST}?from=hv@a.com&to=ann@a.com&cc=bob@a.com&bcc=eve@a.com"):
+        assert recipient.deliver(MESSAGE) == ""
+    assert envelopes == [["ann@a.com"], ["bob@a.com"], ["eve@a.com"]]

@@ -7,6 +7,7 @@ import pytest
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.backlog import BadLine
+from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.reports.daily_report import DailyReport, ReportLine
 from hvgui.lab.attention.told import Told
 from hvgui.lab.daily import mailing
@@ -69,3 +70,15 @@ def test_mailboxes_go_on_where_their_line_stood_in_0_16(tmp_path: Path) -> None:
 def test_file_that_can_not_be_written_is_told_without_other_news(tmp_path: Path) -> None:
     ann = PlayedRecipient("ann")
     assert morning(tmp_path / "missing", [ann], 0).why_unsaved in ann.lines
+
+
+def test_kill_during_one_delivery_repeats_no_other(tmp_path: Path) -> None:
+    class Killed(PlayedRecipient):
+        def deliver(self, message: Message) -> str:
+            raise SystemExit
+
+    ann, bob = PlayedRecipient("ann"), PlayedRecipient("bob")
+    with pytest.raises(SystemExit):
+        morning(tmp_path, [ann, Killed("bob")], 1)
+    morning(tmp_path, [ann, bob], 2)
+    assert news_of(ann) == news_of(bob) == [1, 2]
