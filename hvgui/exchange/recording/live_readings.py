@@ -91,7 +91,7 @@ class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Since when the VM has been running on its node."""
     addresses: tuple[str, ...] | None = None
     is_unlisted: bool = False
-    """Whether its role is offline or failed, and its owner answers but doesn't list it: its role is stopped."""
+    """Whether the VM's role is stopped: it's offline or failed, and its owner answers but doesn't list the VM."""
 
 
 class VolumeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

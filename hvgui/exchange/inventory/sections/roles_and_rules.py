@@ -84,7 +84,7 @@ class Role(msgspec.Struct):
     configuration_owners: tuple[str, ...] = ()
     """The possible owners of its resource of the type Virtual Machine Configuration."""
     is_offline: bool = False
-    """Whether its state was read as Offline. Unlike `online`, it tells that from a state that wasn't read."""
+    """Whether the role's state was read as Offline. Unlike `online`, it tells that from a state that wasn't read."""
     is_shared: bool = False
     """Whether the group holds further VMs. Each has a `Role` of its own, with the group's name and settings."""
     vm_name: str = ""
