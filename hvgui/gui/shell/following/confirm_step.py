@@ -155,7 +155,7 @@ class ConfirmStep(QuestionDialog):
         if self._has_table and len(self._requests) == 1 and self._kind.recorded_as not in REVERTING_KINDS:
             return 35 if self.field else 32  # It only has a few rows.
         if not self._has_table and self._commands.isHidden():
-            return 26 if self.field or len(self._requests) > 1 else 22
+            return 30 if self.field or len(self._requests) > 1 else 27
         has_more_lines = self.field or len(self._requests) > 1 or self._kind.settings_topics or self._loses_something
         return 38 if has_more_lines else 34
 
