@@ -67,6 +67,21 @@ def test_new_vm_that_fills_its_volume_is_red(tmp_path, left_share, rating):
     assert lab.forecast("new-vm", name="BIG", **values).brief.rating is rating
 
 
+def test_write_that_fills_its_volume_says_first_that_vms_pause(tmp_path):
+    lab = lab_of(tmp_path)
+    volume, *_ = lab.volumes
+    size_gb = (volume.size_bytes - volume.used_bytes) // 2**30 - 5
+    lab.ask("set-odx", san=lab.sans[0].name, supported=True)
+    filler = {"name": "filler", "kind": "fixed", "size": f"{size_gb} GB", "volume": volume.name}
+    data = {"name": "data", "kind": "dynamic", "size": "50 GB", "volume": volume.name}
+    lab.ask("add-disks", vm="WEB", disks=[data, filler], format=True)
+    lab.run_until_idle()
+    brief = lab.forecast("write-in-guest", vm="WEB", slot="SCSI 0:0", size="20 GB").brief
+    assert (brief.sentence, brief.rating) == ("WEB would pause within a minute", Rating.BAD)
+    assert " in WEB will fail after " in brief.text
+    assert "shouldn't notice" not in brief.text
+
+
 @pytest.mark.parametrize(("model", "fails"), [("epyc-7401", True), (NEW, False)])
 def test_server_that_newly_fails_validation_is_red(tmp_path, model, fails):
     lab = lab_of(tmp_path, first=f'processor = "{NEW}"', second=f'processor = "{NEW}"')

@@ -28,7 +28,7 @@ SAME_SHARE = 0.15
 """A range narrower than this share of its midpoint is shown as a single value."""
 
 _AT_ONCE_SECONDS = 0.05
-_FAILED = re.compile(r" failed(?=:| because)")
+_FAILED = re.compile(r" failed(?=:| because| after \d)")
 _CANNOT = re.compile(r"(\S+ )?can't ", re.IGNORECASE)
 
 
