@@ -60,7 +60,12 @@ def test_most_words_decide_when_nothing_matches_all(window: MainWindow) -> None:
         "put hv02 in maintenance mode": "HV02: Drain... (added by hvgui)",
         "take hv02 out of maintenance": "HV02: Resume",
         "what happens if hv02 dies": "HV02: Simulate failure",
-        "put sql01 on volume2": "SQL01: Move storage",
+        "put sql01 on volume2": "SQL01: Move storage to Volume2",
+        "put sql01 disks on volume1": "SQL01: Move storage to Volume1",
+        "add disk to sql01 on volume1": "SQL01: Add disk on Volume1",
+        "new disk for sql01 on volume1": "SQL01: Add disk on Volume1",
+        "copy sql01 to volume1": "SQL01: Import with new ID to Volume1",
+        "please shut down sql01 on hv02": "SQL01: Shut down",
         "email me every morning": "File: Daily report",
         "yonder sql01": "Go to SQL01",
     }

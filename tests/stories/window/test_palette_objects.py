@@ -20,8 +20,10 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.palette_model import Entry
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.pool import FailDrive
+from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.engine.pool_labs import pool_record
 from tests.harness.window.user_actions import select_object, visible_widget
@@ -73,17 +75,17 @@ def test_every_command_runs_on_an_object_from_the_palette(
     assert titles["drive.replace"][0].startswith("Replace drive")
 
 
-@pytest.mark.quick_cases("move {vm} disks*")
+@pytest.mark.quick_cases("add disk to*")
 @pytest.mark.parametrize(
-    "phrase",
+    ("phrase", "request_type"),
     [
-        "move {vm} disks to volume2",
-        "move storage {vm} to volume2",
-        "add disk to {vm} on volume2",
-        "clone {vm} to volume2",
+        ("move {vm} disks to volume2", MoveStorage),
+        ("move storage {vm} to volume2", MoveStorage),
+        ("add disk to {vm} on volume2", AddDisks),
+        ("clone {vm} to volume2", CloneVm),
     ],
 )
-def test_typed_volume_reaches_the_dialog(qtbot, furnished, phrase):
+def test_typed_volume_reaches_the_dialog(qtbot, furnished, phrase, request_type):
     record = small_record(profile=PROFILES["2019"])
     luns = [replace(record.luns[0], id=8 + number, name=f"LUN {number}") for number in (1, 2)]
     volumes = [replace(record.volumes[0], id=n + 1, name=f"Volume{n + 2}", lun=lun.id) for n, lun in enumerate(luns)]
@@ -98,4 +100,5 @@ def test_typed_volume_reaches_the_dialog(qtbot, furnished, phrase):
     job = visible_widget(app, JobDialog).job
     qtbot.waitUntil(lambda: bool(job.draft.wanted))
     (request,) = job.draft.wanted
-    assert (request.disks[0] if isinstance(request, AddDisks) else request).volume == 1
+    assert isinstance(request, request_type)
+    assert (request.disks[0] if request_type is AddDisks else request).volume == 1

@@ -43,7 +43,7 @@ from hvgui.gui.shell.menus.text_matching import (
     score,
 )
 from hvgui.gui.shell.menus.typed_orders import readings_of, split_destination
-from hvgui.gui.shell.menus.word_ranking import rate_names, stems_of
+from hvgui.gui.shell.menus.word_ranking import has_whole_name, rate_names, stems_of
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -110,7 +110,8 @@ _DESTINATION_KINDS = {
 }
 """What the dialog of a command takes over besides its VM."""
 _PLACE_WORDS = {Kind.NODE: "migrate", Kind.VOLUME: "move volume"}
-"""The words that are meant if a VM is followed by such an object."""
+"""The words that are meant if a VM is followed by such an object, and no other command is named."""
+_MOVES = frozenset({*MIGRATION_KINDS, "vm.move-storage"})
 _KINDS_WITH_OWN_NAMES = frozenset({Kind.VM, Kind.NODE, Kind.VOLUME, Kind.LUN, Kind.SAN})
 _GUESSES_BEFORE_OBJECT = 2
 
@@ -175,6 +176,13 @@ class Entry:
         if self.choice:
             return keywords
         return (*keywords, *labels_of(self.key), self.command.title.rstrip("."))
+
+    @property
+    def all_names(self) -> tuple[str, ...]:
+        """The words of a page or a choice belong to it alone, and those of its command to all of them."""
+        if self.choice is None:
+            return (self.name, *self.synonyms, *EVERYDAY_WORDS.get(self.key, ()))
+        return (f"{self.name} {self.command.title}", self.name)
 
 
 @dataclass(frozen=True)
@@ -263,9 +271,9 @@ class PaletteModel(QAbstractListModel):
             return []
         objects, other_words = self._take_names(wanted)
         # A corrected typo can be the wrong word, such as `live` for `five`, so the rest has the first say.
-        guesses = self._rank_commands(stems_of(other_words), objects)
+        guesses = self._rank_commands(self._meant_stems(other_words, objects), objects)
         if not guesses and meant != wanted:
-            guesses = self._rank_commands(stems_of(self._take_names(meant)[1]), objects)
+            guesses = self._rank_commands(self._meant_stems(self._take_names(meant)[1], objects), objects)
         rows: list[Row] = [self._with_destination(entry, wanted, objects) for entry in guesses]
         if self._view is not None:
             pages = (
@@ -292,21 +300,23 @@ class PaletteModel(QAbstractListModel):
                 others += words[:length]
             del words[:length]
         own_names = [(name, ref) for name, ref in objects if ref.kind in _KINDS_WITH_OWN_NAMES]
-        if own_names and own_names[0][1].kind is Kind.VM:
-            others += [_PLACE_WORDS[ref.kind] for _, ref in own_names if ref.kind in _PLACE_WORDS]
         return list(dict.fromkeys(own_names or objects)), " ".join(others)
+
+    def _meant_stems(self, words: str, objects: Sequence[tuple[str, Ref]]) -> frozenset[str]:
+        """Return the typed stems. `put sql01 on volume2` also means a move, but `add disk to sql01 on volume2` not."""
+        typed = stems_of(words)
+        if not objects or objects[0][1].kind is not Kind.VM:
+            return typed
+        on_vms = (entry for entry in self._all if Kind.VM in entry.kinds and entry.page is None)
+        if any(has_whole_name(typed, entry.all_names) for entry in on_vms if entry.key not in _MOVES):
+            return typed
+        return typed.union(*(stems_of(_PLACE_WORDS.get(ref.kind, "")) for _, ref in objects))
 
     def _rank_commands(self, typed: frozenset[str], objects: Sequence[tuple[str, Ref]]) -> list[Entry]:
         """Return the best commands. One that acts on objects gets a named one, or else asks for it."""
         rated = []
         for entry in self._all:
-            # The words of a page or a choice belong to it alone, and those of its command to all of them.
-            names = (
-                (entry.name, *entry.synonyms, *EVERYDAY_WORDS.get(entry.key, ()))
-                if entry.choice is None
-                else (f"{entry.name} {entry.command.title}", entry.name)
-            )
-            rating = rate_names(typed, names)
+            rating = rate_names(typed, entry.all_names)
             if not rating or (entry.choice is not None and (entry.kinds or not stems_of(entry.name) & typed)):
                 continue
             is_part = entry.page is not None or entry.choice is not None

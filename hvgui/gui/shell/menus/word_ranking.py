@@ -46,6 +46,11 @@ def _weight_of(stems: Iterable[str]) -> float:
     return sum(_WEAK_WEIGHT if stem in _WEAK_STEMS else 1.0 for stem in stems)
 
 
+def has_whole_name(typed: frozenset[str], names: Sequence[str]) -> bool:
+    """Return whether the typed stems have all the words of one of these names, and one of those tells."""
+    return any(stems <= typed and not stems <= _WEAK_STEMS for stems in map(stems_of, names))
+
+
 def rate_names(typed: frozenset[str], names: Sequence[str]) -> float:
     """Return how well a command with these names suits the typed stems. 0: it has no word that tells.
 
