@@ -90,8 +90,10 @@ def test_commands_are_one_click_away_and_stay_open(admin):
         confirmation = admin.confirmation()
         assert confirmation.table.lines == ["State. Now: Running. Afterward: Off; its clients are disconnected."]
         assert confirmation.code.isVisible() is is_open
+        height = confirmation.height()
         confirmation.commands_link.click()
         assert confirmation.code.isVisible() is not is_open
+        assert not is_open or confirmation.height() < height - confirmation.code.minimumHeight()
         assert confirmation.table.isVisible() and confirmation.runs_as.isVisible()
         confirmation.reject()
     assert not admin.grown

@@ -145,8 +145,11 @@ class ConfirmStep(QuestionDialog):
         self.buttons.put_left(self.copy_button)
         # As large as it will be, so that no button moves under the pointer when the forecast arrives.
         width = _WIDTH_WITH_TABLE if self._has_table else _WIDTH
-        self.resize(round(width * text_scale(self)), self._count_lines() * self.fontMetrics().lineSpacing())
+        self.resize(round(width * text_scale(self)), self._usual_height())
         shrink_to_screen(self)
+
+    def _usual_height(self) -> int:
+        return self._count_lines() * self.fontMetrics().lineSpacing()
 
     def _count_lines(self) -> int:
         """Return the dialog's height, in lines of text."""
@@ -168,6 +171,19 @@ class ConfirmStep(QuestionDialog):
         is_visible = self._commands.isHidden()
         remember(_SHOWS_COMMANDS, is_visible)
         self._set_commands_visible(is_visible)
+        if not is_visible:
+            self._give_back_room()
+
+    def _give_back_room(self) -> None:
+        """The few lines that are left would spread over the room of the commands."""
+        # Each layout still has its former minimum, and only learns of the change from the one inside it.
+        part: QWidget | None = self._facts
+        while part is not None and part.window() is self:
+            if (layout := part.layout()) is not None:
+                layout.activate()
+            part = part.parentWidget()
+        needed_height = max(self._usual_height(), self.heightForWidth(self.width()))
+        self.resize(self.width(), min(self.height(), needed_height))
 
     def _set_commands_visible(self, is_visible: bool) -> None:
         self._commands.setVisible(is_visible)
