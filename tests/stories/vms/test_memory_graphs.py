@@ -11,6 +11,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.engine.dynamic_memory import demand_of
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
+from hvgui.gui.features.vms.memory.outlook import ASSIGNED
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.engine.memory_labs import dynamic_guest, memory_lab, memory_record
 from tests.harness.window.live_dialogs import right_click
@@ -129,3 +130,18 @@ def test_restart_that_fills_the_node_says_so_and_keeps_its_figures(qtbot, furnis
     times, demand = dialog.graphs.chart.curve("Demand").forecast
     assert set(demand[(times > start_seconds + 1) & (times < end_seconds - 1)]) == {0}
     assert demand[-1] > 0
+
+
+def test_graph_of_the_node_looks_as_far_ahead_as_that_of_the_guest(qtbot, furnished):
+    """The guest needs minutes to grow, which is longer than the forecast simulates."""
+    (guest, _) = build_guests(LoadCurve(level=10), startup_mib=4 * 1024, maximum_mib=64 * 1024)
+    dialog = opened(qtbot, furnished, [guest], 64)
+    dialog.form.startup.value = 8 * GIB
+    graphs = dialog.graphs
+    qtbot.waitUntil(lambda: dialog.job.outlook.restart_span(guest) is not None and dialog.job.forecast.is_current)
+    graphs.views.node.click()
+    times, assigned = graphs.chart.curve("Assigned").forecast
+    node_times, used = graphs.node_chart.curves[-1].forecast
+    assert len(times) > len(dialog.job.outlook.ahead(ASSIGNED, guest.id)[0])
+    assert node_times[-1] == times[-1]
+    assert used[-1] - assigned[-1] == pytest.approx(used[0] - assigned[0])

@@ -21,9 +21,14 @@ from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShare
 from hvgui.gui.features.vms.memory.demand_chart import LOWER_PLOT_HEIGHT, DemandChart
 from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE
 from hvgui.gui.features.vms.memory.limit_lines import USUAL_GROWTH, list_limit_lines, title_with_limit
-from hvgui.gui.features.vms.memory.longer_forecast import ForecastLines, find_balloon_wait, forecast_lines
+from hvgui.gui.features.vms.memory.longer_forecast import (
+    ForecastLines,
+    find_balloon_wait,
+    forecast_lines,
+    used_on_node_line,
+)
 from hvgui.gui.features.vms.memory.lower_views import LowerViews
-from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
+from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.features.vms.memory.wait_note import WaitNote
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import share_time_axis
@@ -280,7 +285,7 @@ class MemoryGraphs(QWidget):
             if layer.name == own_name:
                 role = ColorRole.MAIN
             curves.append(Curve(layer.name, role, self._until_now(stack.times, layer.values), stacked=True))
-        curves.append(Curve("", ColorRole.MAIN, forecast=outlook.ahead(USED_ON_NODE, node.id)))
+        curves.append(Curve("", ColorRole.MAIN, forecast=used_on_node_line(outlook, self._ahead)))
         installed = LimitLine(node.memory_bytes, tr("Installed"))
         self.node_chart.show_curves(curves, outlook.now_seconds, limits=(installed,), title=title, span=span)
 
