@@ -41,3 +41,8 @@ def test_rest_of_the_card_never_pushes_a_warning_down():
     remarks = (Remark(Rating.WARNING, "HV02 is full.", "memory", "HV02"), Remark.note("A note."))
     _, rows = divide_answer(Brief("WEB01 moves", Rating.WARNING, remarks, figures=(TIME, SIZE, LEFT)))
     assert [row.text for row in rows] == ["HV02 is full.", "1 TB space left.", "A note."]
+
+
+def test_figure_of_nothing_gets_no_row():
+    _, rows = divide_answer(Brief("HV01 is drained", Rating.GOOD, figures=(TIME, SIZE, Figure("0", "VMs stay"))))
+    assert not rows
