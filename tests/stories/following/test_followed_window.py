@@ -284,7 +284,8 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         window.registry.give(command)
         qtbot.waitUntil(lambda: followed.bridge.time_ns == context.past.shown_ns)
         dialogs = _open_dialogs()
-        if command.as_offered(context).is_real_step:
+        offered = command.as_offered(context)
+        if offered is not command and offered.is_real_step:
             followed.read(1)
             qtbot.waitUntil(lambda first=dialogs[0]: is_accepted(first))
         has_moved = followed.panes.details.shown_tab is not followed.panes.details.overview

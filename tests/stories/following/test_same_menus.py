@@ -12,10 +12,9 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
 from hvgui.gui.shell.opening import WhatToOpen
-from hvgui.gui.widgets.question import RequestQuestion
-from hvgui.lab.running.session import Session
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
@@ -81,7 +80,7 @@ def test_followed_cluster_has_the_menus_of_its_lab(
 
 
 @pytest.mark.thorough
-def test_deleting_a_vm_is_forecast_copied_and_rehearsed_but_never_sent(
+def test_deleting_a_vm_is_only_forecast_and_copied_without_the_permission_to_lose(
     qtbot: QtBot, follow: Callable[..., FollowedWindow]
 ) -> None:
     followed = follow(sample("todays-business"))
@@ -89,16 +88,13 @@ def test_deleting_a_vm_is_forecast_copied_and_rehearsed_but_never_sent(
     vm = next(vm.id for vm in followed.cluster.vms.values() if vm.state is VmState.OFF)
     select_object(followed.app, vm_ref(vm))
     qtbot.keyClick(followed.panes.inventory.tree, Qt.Key.Key_Delete)
-    question = visible_widget(followed.app, RequestQuestion)
-    qtbot.waitUntil(question.review.powershell.isEnabled)
-    question.review.powershell.click()
+    confirmation = visible_widget(followed.app, ConfirmStep)
+    followed.read(1)
+    qtbot.waitUntil(confirmation.copy_button.isEnabled)
+    confirmation.copy_button.click()
     assert "Remove-VM" in QApplication.clipboard().text()
-    assert (question.buttons.main.text(), question.review.real_step.isVisible()) == ("Rehearse in a lab", False)
-    question.buttons.main.click()
-    qtbot.waitUntil(lambda: len(followed.rehearsals) == 1)
-    lab = Session.open(followed.rehearsals[0])
-    lab.close()
-    assert all(each.id != vm for each in lab.opening().record.vms)
+    assert confirmation.buttons.main.text() == "Allow changes..."
+    confirmation.reject()
     followed.read(5)
     assert vm in followed.cluster.vms
     assert (followed.applied, followed.bridge.steps) == ([], ())

@@ -121,7 +121,7 @@ def test_expand_disk_links_to_the_extension_that_it_advises(qtbot, furnished):
 def test_new_vm_names_one_figure_for_the_space_that_is_left(qtbot, furnished):
     dialog = _opened(furnished(cluster_with(guest_of(0, 991)).record()), vm_ref(0), "new-vm.create")
     dialog.form.volumes.choose(StoragePlace(VOLUME1))
-    _until_answer(qtbot, dialog, Rating.WARNING, "Volume1 would be 100 % full")
+    _until_answer(qtbot, dialog, Rating.BAD, "Volume1 would be 100 % full")
     left = dialog.answer.brief.figures[-1].value
     assert f"with {left} left" in dialog.answer.brief.text
     assert f"only {left} will be free" in dialog.answer.brief.text

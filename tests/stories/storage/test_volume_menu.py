@@ -78,7 +78,7 @@ def test_redirected_access_takes_one_click_each_way_and_the_coordinator_moves(qt
 def test_followed_cluster_only_rehearses_and_copies(qtbot, follow):
     followed = follow(sample("todays-business"))
     assert followed.gate.allow(followed.bridge.name)
-    right_click(qtbot, followed.app, Ref(Kind.VOLUME, 0), "Turn on redirected access")
+    right_click(qtbot, followed.app, Ref(Kind.VOLUME, 0), "Rehearse", "Turn on redirected access")
     question = visible_widget(followed.app, RequestQuestion)
     qtbot.waitUntil(question.review.powershell.isEnabled)
     assert "Suspend-ClusterResource" in question.review.powershell.commands
@@ -90,5 +90,7 @@ def test_followed_cluster_only_rehearses_and_copies(qtbot, follow):
     cluster = cluster_of(followed.app)
     cluster.put(replace(cluster.gaps, gaps=(FactGap(Topic.VOLUME_STATES, GapCause.FAILED),), is_recorded=True))
     select_object(followed.app, Ref(Kind.VOLUME, 0))
-    listed = {action.objectName() for action in followed.window.registry.context_menu(followed.window).actions()}
+    menu = followed.window.registry.context_menu(followed.window)
+    (rehearse,) = (action.menu() for action in menu.actions() if action.text().replace("&", "") == "Rehearse")
+    listed = {action.objectName() for action in rehearse.actions()}
     assert {"volume.take-offline", "volume.redirect-on", "volume.maintenance-on"} <= listed

@@ -238,6 +238,7 @@ CMDLETS: dict[str, str] = {
     "volume.remove": "Remove-ClusterSharedVolume",
     "lun.settings#access": "Move-ClusterGroup",
     "pool.new-volume": "New-Volume New-StorageTier Set-StorageTier",
+    "drive.replace": "Set-PhysicalDisk",
     "pool.settings#repair": "Set-StorageSubSystem",
     "switch.new": "New-VMSwitch",
     "switch.delete": "Remove-VMSwitch",
