@@ -16,7 +16,13 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep
-from hvgui.real_cluster.steps.kinds.row_limits import NO_FILE_IS_DELETED, backup_limits, unmerged_limits
+from hvgui.real_cluster.steps.kinds.row_limits import (
+    NO_FILE_IS_DELETED,
+    backup_limits,
+    replication_limits,
+    role_limits,
+    unmerged_limits,
+)
 from hvgui.real_cluster.steps.kinds.row_texts import describe_kept_files
 from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence
 from hvgui.requests.core.entered_values import is_assumed
@@ -51,6 +57,8 @@ class DeleteVmStep(KindOfVmStep[DeleteVm]):
         else:
             yield from unmerged_limits(cluster, vm)
             yield from backup_limits(cluster, vm)
+            yield from replication_limits(cluster, vm)
+            yield from role_limits(cluster, vm)
 
     def goal(self, request: DeleteVm, before: Cluster, after: Cluster) -> StepGoal:
         vm = self.known_vm(request, before)

@@ -142,6 +142,19 @@ def removed_disk_limits(request: RemoveDisk, cluster: Cluster, vm: VirtualMachin
         yield _unread(f"the file of {disk.name}")
     else:
         yield from unmerged_limits(cluster, vm)
+        yield from replication_limits(cluster, vm)
+
+
+def replication_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield that it isn't known whether a VM is replicated."""
+    if vm.protection.replication is None and has_reading_missed(cluster, (Topic.REPLICATION,), vm.owner, vm.id):
+        yield _unread(f"whether {vm.name} is replicated")
+
+
+def role_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield that it isn't known whether a VM has a role, or what else that holds."""
+    if has_reading_missed(cluster, (Topic.ROLES,), vm.owner, vm.id):
+        yield _unread(f"the role of {vm.name}")
 
 
 def unmerged_limits(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
