@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact, Topic
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
@@ -23,7 +23,7 @@ from hvgui.real_cluster.steps.kinds.row_limits import (
     role_limits,
     unmerged_limits,
 )
-from hvgui.real_cluster.steps.kinds.row_texts import describe_kept_files
+from hvgui.real_cluster.steps.kinds.row_texts import describe_kept_disks, describe_kept_files
 from hvgui.real_cluster.steps.readings.evidence import GoalInReading, StepEvidence
 from hvgui.requests.core.entered_values import is_assumed
 from hvgui.requests.core.problems import Problem
@@ -63,12 +63,13 @@ class DeleteVmStep(KindOfVmStep[DeleteVm]):
     def goal(self, request: DeleteVm, before: Cluster, after: Cluster) -> StepGoal:
         vm = self.known_vm(request, before)
         role = describe_role(before, vm) if vm.highly_available else ""
-        return replace(super().goal(request, before, after), paths=_kept_files(vm), removed_role=role)
+        paths = tuple(real_path(vm, disk) for disk in _kept_disks(vm))
+        return replace(super().goal(request, before, after), paths=paths, removed_role=role)
 
     def loss(self, request: DeleteVm, cluster: Cluster) -> str:
         vm = self.known_vm(request, cluster)
         lost = "its settings and its role" if vm.highly_available else "its settings"
-        return f"{vm.name} is deleted with {lost}. {describe_kept_files(_kept_files(vm))}".rstrip()
+        return f"{vm.name} is deleted with {lost}. {describe_kept_disks(cluster, vm, _kept_disks(vm))}".rstrip()
 
     def result_in(self, seen: GoalInReading) -> StepEvidence:
         if seen.vm is not None:
@@ -97,8 +98,8 @@ def _has_really_answered(seen: GoalInReading) -> bool:
     return not any(seen.is_own_node(cluster.nodes[vm.owner].name) for vm in others)
 
 
-def _kept_files(vm: VirtualMachine) -> tuple[str, ...]:
-    return tuple(real_path(vm, disk) for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL)
+def _kept_disks(vm: VirtualMachine) -> list[VirtualDisk]:
+    return [disk for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL]
 
 
 def describe_role(cluster: Cluster, vm: VirtualMachine) -> str:

@@ -4,14 +4,16 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, descendants, shown
+from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import StartDevice
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
-from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.storage.file_users import other_users, real_path
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
 from hvgui.cluster.rules.vms.boot_order import boot_order_of
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.real_cluster.steps.kinds.row_limits import applied_checkpoint, deleted_checkpoints
+from hvgui.requests.checks.disks.needed_files import user_names
 from hvgui.requests.core.request import Request
 from hvgui.requests.difference.vm_values import format_moment_taken, format_name_and_date
 from hvgui.requests.network.adapters import RemoveAdapter
@@ -127,7 +129,17 @@ def loss_by_removed_disk(request: RemoveDisk, cluster: Cluster, vm: VirtualMachi
     disk = request.disk(cluster)
     if disk is None:
         return ""
-    return f"{vm.name} loses the disk {disk.name}. {describe_kept_files((real_path(vm, disk),))}"
+    return f"{vm.name} loses the disk {disk.name}. {describe_kept_disks(cluster, vm, (disk,))}"
+
+
+def describe_kept_disks(cluster: Cluster, vm: VirtualMachine, disks: Sequence[VirtualDisk]) -> str:
+    """Name the files that stay, and the other VMs that need one. People delete such files by hand afterward."""
+    sentences = [describe_kept_files([real_path(vm, disk) for disk in disks])]
+    for disk in disks:
+        if users := other_users(cluster, (disk.local_node, real_path(vm, disk)), vm.id):
+            need = plural(len(users), "needs", "need")
+            sentences.append(f"Don't delete {disk.name}, because {user_names(cluster, users, vm)} {need} it.")
+    return " ".join(sentences)
 
 
 def describe_kept_files(paths: Sequence[str]) -> str:

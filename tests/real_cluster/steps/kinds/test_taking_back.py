@@ -35,7 +35,7 @@ from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.row_cases import vm_with
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
-from tests.harness.real_cluster.stopped_roles import with_changed, with_off, with_role, with_shared_role
+from tests.harness.real_cluster.stopped_roles import with_changed, with_child, with_off, with_role, with_shared_role
 from tests.harness.runbooks.runbook_labs import OFF, RUNS, lab_after, record_of, rehearsed
 
 RECORD = record_of()
@@ -103,6 +103,14 @@ def test_limits(name):
 def test_unread_tpm_needs_the_box_unless_the_vm_can_have_none(generation, count):
     obstacles = obstacles_of(DELETE, Cluster(unread(Topic.VIRTUAL_TPMS, generation=generation)))
     assert ["recovery keys" in obstacle.acceptance for obstacle in obstacles] == [True] * count
+
+
+@pytest.mark.parametrize("step", [DELETE, RemoveDisk(OFF, SYSTEM.slot)])
+def test_file_that_stays_is_named_with_the_vm_that_needs_it(step):
+    with_user = Cluster(with_child(RECORD, OFF, RUNS))
+    warning = f"Don't delete {SYSTEM.name}, because {RECORD.vms[RUNS].name} needs it."
+    assert kind_for(step).loss(step, with_user).endswith(warning)
+    assert "Don't delete" not in kind_for(step).loss(step, Cluster(RECORD))
 
 
 def test_new_disk_says_that_checkpoints_must_go_before_it_can():
