@@ -154,7 +154,7 @@ def describe_kept_files(paths: Sequence[str]) -> str:
 def warn_of_bitlocker(request: SetStartOrder, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     """Warn of a device before the disk, which Microsoft's overview of BitLocker recovery lists as a cause."""
     first = next(device for device in request.order if device in boot_order_of(vm))
-    if vm.tpm_guardians and first is not StartDevice.HARD_DISK:
+    if (vm.tpm_guardians or vm.reported.has_tpm) and first is not StartDevice.HARD_DISK:
         yield f"{vm.name} has a virtual TPM. With this order, BitLocker may ask for its recovery key."
 
 

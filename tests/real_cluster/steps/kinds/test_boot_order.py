@@ -67,3 +67,9 @@ def test_device_before_the_disk_of_a_vm_with_a_tpm_is_warned_of(order, *, warns:
     cluster = read(["File", "DvdDrive", "Network"])
     vm = replace(cluster.vms[0], tpm_guardians=(TpmGuardian("A", "B"),))
     assert bool(list(warn_of_bitlocker(SetStartOrder(0, order), cluster, vm))) == warns
+
+
+def test_tpm_whose_guardians_were_not_read_is_warned_of_too() -> None:
+    cluster = read(["File", "DvdDrive", "Network"])
+    vm = replace(cluster.vms[0], reported=replace(cluster.vms[0].reported, has_tpm=True))
+    assert list(warn_of_bitlocker(SetStartOrder(0, (DVD, DISK, NETWORK)), cluster, vm))
