@@ -9,6 +9,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.network.switches import NetworkOutages, has_no_network
+from hvgui.cluster.rules.vms.roles import has_stopped_role
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.hardware_cache import cached
 from hvgui.gui.model.labels.states import VM_STATES
@@ -69,6 +70,8 @@ def _find_look(cluster: Cluster, vm: VirtualMachine) -> Look:
     if is_silent and not vm.is_template:
         return Look(state, "help", Rating.UNKNOWN, short_state=tr("Unknown"))
     look = Look(state, *_icon_and_rating(cluster, vm))
+    if has_stopped_role(vm) and not (vm.is_failed or vm.is_replica or vm.is_template):
+        look = replace(look, short_state=tr("Role stopped"))
     if vm.is_running and _lacks_network(cluster, vm):
         look = look.with_remark(tr("No network"), Rating.BAD, "plug-off")
     elif is_in_conflict(cluster, vm):

@@ -13,6 +13,7 @@ from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.model.labels.vms import vm_state
+from hvgui.gui.model.looks.vms import vm_look
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stopped_roles import with_off, with_role, with_shared_role
 
@@ -56,6 +57,11 @@ def _service_is_stopped(inventory):
 
 def _role_is_online(inventory):
     inventory["groups"][-1]["State"] = "Online"
+
+
+def test_stopped_role_has_a_state_that_fits_the_tree():
+    cluster = imported(encoded(without(OFF)))
+    assert vm_look(cluster, vm_in(cluster)).short_state == "Role stopped"
 
 
 def test_offline_role_without_its_vm_is_stopped_and_one_with_it_is_not():
