@@ -40,6 +40,7 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms import settings
+from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import ResetVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
@@ -77,6 +78,13 @@ def _same(subject: str, reading: str, expected: Expected, how: str = "") -> Guar
 
 def _are_known(cluster: Cluster, vm: VirtualMachine, *facts: Fact) -> bool:
     return all(source_of(cluster, fact, vm).is_known for fact in facts)
+
+
+@_COMPARISONS.register(DeleteVm)
+def _is_clustered_as_read(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[Guard]:
+    """Remove-VM doesn't touch the cluster, so a role that the VM has been given since would stay without it."""
+    guard = _same(f"The clustering of {vm.name}", "$vm.IsClustered", vm.highly_available)
+    yield _own(guard) if vm.highly_available else guard
 
 
 # Settings

@@ -15,6 +15,8 @@ from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.live_readings import LightReading, MeasuredLoads, NodeReading, VmReading
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd, StepGoal
+from hvgui.exchange.runbook.core.guard import lines_of
+from hvgui.exchange.runbook.guards.drift_guards import drift_guards
 from hvgui.exchange.runbook.steps.request_steps import obstacles_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
@@ -113,6 +115,11 @@ def test_file_that_stays_is_named_with_the_vm_that_needs_it(step):
     assert "Don't delete" not in kind_for(step).loss(step, Cluster(RECORD))
 
 
+def test_vm_without_a_role_must_still_have_none():
+    lines = lines_of(drift_guards(DELETE, Cluster(changed(highly_available=False))))
+    assert "Assert-Value 'The clustering of DB01' $vm.IsClustered $false" in lines
+
+
 def test_new_disk_says_that_checkpoints_must_go_before_it_can():
     request = AddDisks(OFF, (NewDisk(DiskKind.DYNAMIC, "more", GIB, DATA.volume),))
     assert "checkpoints" not in kind_for(request).way_back(request, Cluster(RECORD))
@@ -184,6 +191,14 @@ def test_script_checks_it_all_itself(mocks, name):
     run = run_script(mocks, request, surprise)
     assert not run.commands
     assert reason in run.said
+
+
+@pytest.mark.thorough
+def test_retry_deletes_no_vm_that_has_got_a_role_again(mocks):
+    new_role = f"{_VM}.role = $Real.vms[0].role.Clone(); {_VM}.role.Name, {_VM}.role.Id = 'DB01', [guid]::NewGuid()"
+    run = run_script(mocks, DELETE, new_role, changed(highly_available=False))
+    assert not run.commands
+    assert "The clustering of DB01" in run.said
 
 
 @pytest.mark.thorough
@@ -277,6 +292,16 @@ def test_checkpoint_since_the_confirmation_stops_the_practice_cluster_too(connec
     carried.simulated.advance(10)
     carried.send(proposal)
     assert "has checkpoints" in carried.settle().result
+    assert not carried.applied
+
+
+@pytest.mark.extended
+def test_role_since_the_confirmation_stops_the_practice_cluster_too(connect):
+    carried, vm = connect(with_changed(FOLLOWED, TWO_DISKS.id, highly_available=False))
+    proposal = carried.prepare(DeleteVm(vm.id))
+    assert carried.simulated.apply(MakeHighlyAvailable(TWO_DISKS.id)).accepted
+    carried.send(proposal)
+    assert "The clustering of" in carried.settle().result
     assert not carried.applied
 
 
