@@ -1,6 +1,7 @@
 """What a reading makes of a boot order, and when the real step that changes it is refused or warns."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -73,3 +74,11 @@ def test_tpm_whose_guardians_were_not_read_is_warned_of_too() -> None:
     cluster = read(["File", "DvdDrive", "Network"])
     vm = replace(cluster.vms[0], reported=replace(cluster.vms[0].reported, has_tpm=True))
     assert list(warn_of_bitlocker(SetStartOrder(0, (DVD, DISK, NETWORK)), cluster, vm))
+
+
+def test_each_entry_that_is_no_dvd_drive_or_adapter_goes_with_the_disks() -> None:
+    """`test_guards.py` runs these lines. An entry that they leave out, such as the guest's loader, is deleted."""
+    script = SetStartOrder(0, (NETWORK, DISK, DVD)).powershell(read(["File", "DvdDrive", "Network"]))
+    filters = dict(re.findall(r"\$(\w+) = @\(\$entries \| Where-Object \{ (.*) \}\)", script))
+    assert filters["disks"] == f"-not ({filters['dvds']} -or {filters['networks']})"
+    assert "-BootOrder ($networks + $disks + $dvds)" in script

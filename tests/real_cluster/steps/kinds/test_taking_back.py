@@ -70,6 +70,11 @@ LIMITS = {
     "remove shared": (REMOVE, with_data(shared=True), "runbook-only"),
     "remove pass-through": (REMOVE, with_data(kind=DiskKind.PHYSICAL), "runbook-only"),
     "remove replicated": (REMOVE, replicated(), "runbook-only"),
+    "remove, replicated disks unread": (
+        REMOVE,
+        changed(protection=VmProtection(Replication(ReplicationRole.PRIMARY, unreplicated=None))),
+        "runbook-only",
+    ),
     "remove beside replicated": (REMOVE, replicated(DATA.slot), None),
     "remove lost file": (
         REMOVE,
