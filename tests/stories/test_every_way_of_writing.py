@@ -48,6 +48,9 @@ PLAIN_WRITES = {
     "exchange/recording/rows.py": 2,
     "lab/file/connection.py": 5,
     "lab/file/locking.py": 1,
+    # Empty files: a lock, and the marks of causes that were told
+    "cli/alerting.py": 1,
+    "real_cluster/following/told_causes.py": 1,
     # Private temporary folders, and the null device
     "cli/terminal.py": 1,
     "exchange/inventory/collector.py": 1,

@@ -315,7 +315,7 @@ class AnswerView(QWidget):
         before = self.brief
         self.brief = brief
         card, rows = divide_answer(brief, self.max_figures) if self._is_steady else (brief, lines_of(brief.remarks))
-        self.banner.show_brief(card)
+        self.banner.show_brief(card, whole=brief)
         self.banner.setVisible(self._is_steady or bool(brief.sentence))
         # In most frames of a running job, only the figures change.
         if rows != self._rows:

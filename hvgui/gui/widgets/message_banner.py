@@ -116,14 +116,17 @@ class MessageBanner(QFrame):
 
     # What it shows
 
-    def show_brief(self, brief: Brief, *, drawing: str = "") -> None:
-        """Show the sentence, the outcome and the figures of an answer. `drawing` replaces the icon of its rating."""
+    def show_brief(self, brief: Brief, *, drawing: str = "", whole: Brief | None = None) -> None:
+        """Show the sentence, the outcome and the figures of an answer. `drawing` replaces the icon of its rating.
+
+        `whole`: what a screen reader gets, if `brief` is only the part that fits.
+        """
         self._drawing = drawing
         headline, quiet_line = brief.sentence, brief.outcome
         if self._steady_lines:
             headline, quiet_line = brief.headline_and_quiet_line
         self.words.setText(headline)
-        spoken = f"{brief.spoken} {brief.afterward_text}".rstrip()
+        spoken = f"{(whole or brief).spoken} {brief.afterward_text}".rstrip()
         self.words.setAccessibleName(spoken)
         self.announcer.follow(headline, (brief.rating, brief.code), spoken)
         self.outcome.setText(quiet_line)

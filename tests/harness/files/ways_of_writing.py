@@ -223,7 +223,9 @@ COMMAND_WAYS = {
     ),
     "ask": _editing("a.hvlab", _ask, _copy_lab, "lab/batch/unattended.py:open_unattended"),
     "health": Way("a.html", _command("health <lab_file> --html OUT"), _in_command("health")),
-    "report": Way("a.html", _command("report <inventory> --html OUT"), _in_command("report"), readers=Readers.OWNER),
+    "report": Way(
+        "a.html", _command("report <inventory> --html OUT"), _in_command("report", "_report"), readers=Readers.OWNER
+    ),
     "capacity": Way("a.html", _command("capacity <lab_file> --html OUT"), _in_command("capacity")),
     "validate": Way("a.html", _command("validate <lab_file> --html OUT"), _in_command("validate")),
     "what-if": Way("a.html", _command("whatif <lab_file> --html OUT"), _in_command("what_if")),

@@ -3,21 +3,18 @@
 from collections.abc import Callable, Iterator
 
 import pytest
-from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QApplication, QMenu
+from PySide6.QtWidgets import QMenu
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
-from hvgui.gui.model.objects import Kind, vm_ref
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
 from hvgui.gui.shell.opening import WhatToOpen
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.every_dialog import every_object
-from tests.harness.window.user_actions import run_command, select_object, visible_widget
+from tests.harness.window.user_actions import run_command
 
 SAMPLE = "article-lab"
 _ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.daily-report", "file.steps", "vm.connect"}
@@ -77,24 +74,3 @@ def test_followed_cluster_has_the_menus_of_its_lab(
     undo = followed.window.registry.actions["edit.undo"]
     assert not undo.isEnabled()
     assert undo.toolTip().endswith(ONLY_IN_A_LAB)
-
-
-@pytest.mark.thorough
-def test_deleting_a_vm_is_only_forecast_and_copied_without_the_permission_to_lose(
-    qtbot: QtBot, follow: Callable[..., FollowedWindow]
-) -> None:
-    followed = follow(sample("todays-business"))
-    assert followed.gate.allow(followed.bridge.name)
-    vm = next(vm.id for vm in followed.cluster.vms.values() if vm.state is VmState.OFF)
-    select_object(followed.app, vm_ref(vm))
-    qtbot.keyClick(followed.panes.inventory.tree, Qt.Key.Key_Delete)
-    confirmation = visible_widget(followed.app, ConfirmStep)
-    followed.read(1)
-    qtbot.waitUntil(confirmation.copy_button.isEnabled)
-    confirmation.copy_button.click()
-    assert "Remove-VM" in QApplication.clipboard().text()
-    assert confirmation.buttons.main.text() == "Allow changes..."
-    confirmation.reject()
-    followed.read(5)
-    assert vm in followed.cluster.vms
-    assert (followed.applied, followed.bridge.steps) == ([], ())

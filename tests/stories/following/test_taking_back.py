@@ -2,6 +2,8 @@
 
 import pytest
 from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QApplication
 
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.gui.commands.step_failures import list_step_failures
@@ -12,7 +14,7 @@ from hvgui.real_cluster.steps.step_process import ScriptResult
 from tests.harness.real_cluster.row_cases import vm_with
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stopped_roles import with_off, with_stopped_role
-from tests.harness.window.user_actions import visible_question
+from tests.harness.window.user_actions import select_object, visible_question
 from tests.stories.following.test_carrying_out import Administrator
 
 pytestmark = pytest.mark.thorough
@@ -49,6 +51,23 @@ def test_disk_is_removed_and_its_vm_deleted(admin_of, qtbot):
     assert confirmation.buttons.cancel.isDefault()
     admin.finish(RealStepKind.DELETE_VM)
     assert vm.id not in followed.cluster.vms
+
+
+def test_deletion_is_only_forecast_and_copied_without_the_permission_to_lose(qtbot, follow):
+    admin = Administrator(qtbot, follow, RECORD, None, is_practice=True)
+    admin.allow()
+    followed = admin.followed
+    vm = vm_with(TWO_DISKS.guid, followed.cluster)
+    select_object(admin.app, vm_ref(vm.id))
+    qtbot.keyClick(followed.panes.inventory.tree, Qt.Key.Key_Delete)
+    confirmation = admin.confirmation()
+    confirmation.copy_button.click()
+    assert "Remove-VM" in QApplication.clipboard().text()
+    assert confirmation.buttons.main.text() == "Allow changes..."
+    confirmation.reject()
+    followed.read(5)
+    assert vm.id in followed.cluster.vms
+    assert (followed.applied, followed.bridge.steps) == ([], ())
 
 
 def test_failed_deletion_offers_the_role_back(admin_of, monkeypatch):

@@ -1,6 +1,6 @@
 """Says once when a patch night waits for the user: to drain, to restart or to resume a node."""
 
-import dataclasses
+from dataclasses import replace
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.message import Message
@@ -22,7 +22,7 @@ class UsersTurns:
         if look is None or look is earlier:
             return None
         # The copy has caches of its own, because the session's thread goes on using the look.
-        guidance = guidance_of(dataclasses.replace(look))
+        guidance = guidance_of(replace(look))
         step = guidance.step
         asks_for_restart = guidance.instruction.asks_for_restart
         if step is None or not (asks_for_restart or (step.is_due and not step.why_not)):

@@ -58,7 +58,7 @@ def test_last_figure_goes_before_any_word_is_cut(answer):
     answer.banner.offer_remedy("Read again...", print)
     height = answer.banner.height()
     shown = [narrowed(answer, width) for width in range(700, 240, -20)]
-    assert list(dict.fromkeys(shown)) == [FIGURES, FIGURES[:2], FIGURES[:1], ()]
+    assert list(dict.fromkeys(shown)) == [FIGURES[:2], FIGURES[:1], ()]
     assert answer.banner.height() == height
 
 

@@ -15,6 +15,7 @@ from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
+from hvgui.gui.features.storage.disks.try_drive.job import GuestWriteJob
 from hvgui.gui.features.storage.pool.drives_job import DrivesJob
 from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob
 from hvgui.gui.jobs.phase import JobPhase
@@ -110,7 +111,8 @@ def test_no_answer_is_better_than_what_happens(qtbot, furnished, make_lab, jobs_
         dialog.close()
     assert not faults
     if condition == "sound":
-        declared = {kind.load_job() for kind in JOB_KINDS.entries}
+        # No command opens a guest's write. Its answers are tried in `test_try_the_drive.py`.
+        declared = {kind.load_job() for kind in JOB_KINDS.entries} - {GuestWriteJob}
         of_pool = {DrivesJob}
         assert tried == (of_pool if make_lab is pool_lab else declared - of_pool), "a new job needs a row here"
 

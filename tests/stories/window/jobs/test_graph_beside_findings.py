@@ -8,6 +8,7 @@ from hvgui.cluster.results.brief import NO_SUBJECT, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.widgets.answer_card import divide_answer
 from hvgui.gui.widgets.graph_dialog import SIZE
 from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.page_checks import MIN_PICTURE_PIXELS, height_in_sight
@@ -56,7 +57,8 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
         for part in (dialog.graphs, *shown_rows):
             assert height_in_sight(part) == part.height()
         assert findings.more.isVisible()
-        assert findings.more.text().startswith(f"{len(dialog.answer.brief.remarks) - len(shown_rows)} ")
+        _, all_rows = divide_answer(dialog.answer.brief)
+        assert findings.more.text().startswith(f"{len(all_rows) - len(shown_rows)} ")
 
     remarks = tuple(Remark(Rating.WARNING, f"{number}. {FINDING}", "", NO_SUBJECT) for number in range(FINDING_COUNT))
     brief = replace(dialog.brief(), rating=Rating.WARNING, remarks=remarks)
@@ -76,7 +78,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
     for view in _views(dialog)[:1]:
         view.click()
     findings.more.click()
-    qtbot.waitUntil(lambda: len(findings.rows) == len(dialog.answer.brief.remarks))
+    qtbot.waitUntil(lambda: len(findings.rows) == len(divide_answer(dialog.answer.brief)[1]))
     _settle()
     assert_on_screen(dialog, LAPTOP)
     assert height_in_sight(graph) >= MIN_PICTURE_PIXELS

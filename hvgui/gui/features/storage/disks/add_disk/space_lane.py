@@ -21,7 +21,7 @@ class SpaceLane(QWidget):
     def __init__(self, job: AddDiskJob, parent: QWidget) -> None:
         super().__init__(parent)
         self._job = job
-        self._drawn: object = None
+        self._drawn: tuple[SpacePicture, int] | None = None
         self.legend = Legend("", (), self)
         self.chart = SpaceChart(self)
         self.chart.surroundings = self
@@ -37,6 +37,9 @@ class SpaceLane(QWidget):
             return
         name = job.place.name_in(job.cluster)
         picture = self._find_picture(name)
+        if picture is None and self._drawn is not None and self._awaits_picture():
+            # The band follows the size at once.
+            picture = self._drawn[0] if self._drawn[0].subject == name else None
         if picture is not None and (picture, growth_bytes) != self._drawn:
             self._drawn = (picture, growth_bytes)
             now = job.cluster.calendar.moment(local_ns(job.bridge.time_ns))
