@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import IO
 
 from dev_setup.console import ROOT, SetupError, print_heading, print_status
+from without_lazy import without_lazy
 
 PACKAGES = "wine wine64 fonts-wine binutils-mingw-w64-x86-64 nsis"
 """Debian's packages with the tools below."""
@@ -23,6 +24,7 @@ _CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
 _FREEZING = ROOT / "packaging" / "freeze-requirements.txt"
 _MICROSOFT_LIBRARIES = ("ucrtbase", "msvcp140", "msvcp140_1", "msvcp140_2", "vcruntime140", "vcruntime140_1")
 _COLOR_FUNCTIONS = ("OpenColorProfileW", "CloseColorProfile", "GetColorProfileFromHandle", "WcsCreateIccProfile")
+_COPIED_FOLDERS = ("hvgui", "resources", "tests", "packaging", ".ci", ".github")
 _PYTHON = "python>=3.14,<3.16"
 """Not every mirror of conda-forge has 3.15 for Windows. The one before it also shows what differs there."""
 _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
@@ -208,11 +210,16 @@ class Wine:
 
     def _copy_project(self) -> None:
         self.project.mkdir(exist_ok=True)
-        for name in ("hvgui", "resources", "tests", "packaging", ".ci", ".github"):
+        for name in _COPIED_FOLDERS:
             shutil.rmtree(self.project / name, ignore_errors=True)
             shutil.copytree(ROOT / name, self.project / name, ignore=shutil.ignore_patterns("__pycache__"))
         for name in ("pyproject.toml", "README.md", "LICENSE", ".gitignore"):
             shutil.copy(ROOT / name, self.project)
+        if (self.drive / "Python" / "python314.dll").exists():
+            print_status("Python 3.14 has no lazy imports, so this copy drops the keyword. Don't release its packages.")
+            for name in _COPIED_FOLDERS:
+                for path in (self.project / name).rglob("*.py"):
+                    path.write_text(without_lazy(path.read_text(encoding="utf-8")), encoding="utf-8")
 
 
 def _read(pipe: IO[str], lines: list[str], shown: bool) -> None:
