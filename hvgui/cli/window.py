@@ -25,7 +25,7 @@ def open_window(opened: str | None, *, follows_this_computer: bool = False) -> i
     if not has_display():
         raise BadInputError(
             "can't open the window because there is no display (neither DISPLAY nor WAYLAND_DISPLAY is set). "
-            "'hvgui rehearse SCENARIO.toml' works without one; see 'hvgui --help'."
+            "Try 'hvgui rehearse article-experiment', which needs none, or see 'hvgui --help'."
         )
     check_windows_version()
     # Importing creates many objects and no garbage. The window then collects by itself.
