@@ -1,15 +1,17 @@
-"""Test the .deb on a minimal Debian. Needs root, debootstrap and a virtual screen.
+"""Test the .deb on a minimal Debian. Needs root, debootstrap and a virtual screen. Run it with the project's Python.
 
-    python3 packaging/check_deb.py PACKAGE.deb [--folder FOLDER] [--keep] [--pictures FOLDER] [--bind PATH ...] ...
+    packaging/check_deb.py PACKAGE.deb [--folder FOLDER] [--keep] [--pictures FOLDER] [--bind PATH ...] ...
 
-In a bare chroot, this installs the package with apt, runs its self-test as an ordinary user, opens its window on a
-virtual screen (Xvfb, openbox, xdotool, scrot), migrates a virtual machine from the menu, opens the resulting lab with
-the menu entry's command, removes the package, and looks for leftovers. Access to a Debian mirror is configured as for
-check_bare.py.
+In a bare chroot, this installs the package with apt, runs its self-test as an ordinary user, sends a report over TLS,
+opens its window on a virtual screen (Xvfb, openbox, xdotool, scrot), migrates a virtual machine from the menu, opens
+the resulting lab with the menu entry's command, removes the package, and looks for leftovers. Access to a Debian mirror
+is configured as for check_bare.py.
 """
 
 import argparse
 import contextlib
+import importlib.util
+import os
 import shlex
 import shutil
 import sqlite3
@@ -18,8 +20,11 @@ import sys
 import tempfile
 from pathlib import Path
 
+import trial_delivery
 from bare_debian import PATH, build, mounted, options
 from virtual_screen import X_SOCKETS, Screen, ScreenError, virtual_screen
+
+from hvgui.cli.terminal import PIPE_CLOSED
 
 _LAB_TITLE = "Two-node test lab"
 _USER = "tester"
@@ -102,12 +107,51 @@ def check(chroot: Chroot, package: Path, pictures: Path) -> None:
     print(chroot.run("hvgui --version", user=_USER), end="")
     print(chroot.run("hvgui --smoke", user=_USER), end="")
     chroot.run("hvgui rehearse article-experiment --strict", user=_USER)
+    _check_bytecode(chroot)
+    _check_closed_pipe(chroot)
+    _send_report(chroot)
     with virtual_screen((1280, 800)) as screen:
         _migrate_by_menu(chroot, screen, pictures)
         _open_by_menu_entry(chroot, screen, pictures)
     _step("removing")
     chroot.run("apt-get purge -y hvgui")
     _look_for_leftovers(chroot, installed)
+
+
+def _check_bytecode(chroot: Chroot) -> None:
+    """A user can't write to the program's folder, so a source without bytecode would be compiled at every start."""
+    sources = (chroot.root / "usr/lib/hvgui").rglob("*.py")
+    uncompiled = [path.name for path in sources if not Path(importlib.util.cache_from_source(path)).exists()]
+    if uncompiled:
+        raise CheckError(f"these modules have no bytecode: {', '.join(uncompiled)}")
+
+
+def _check_closed_pipe(chroot: Chroot) -> None:
+    """The signal of a closed pipe must not end the program: a mail server or a worker can close one at any time."""
+    reading, writing = os.pipe()
+    os.close(reading)
+    command = chroot.command("exec hvgui health article-lab", user=_USER)
+    code = subprocess.run(command, stdout=writing, check=False).returncode
+    os.close(writing)
+    if code != PIPE_CLOSED:
+        raise CheckError(f"with a closed pipe, hvgui ended with {code} and not with {PIPE_CLOSED}.")
+
+
+def _send_report(chroot: Chroot) -> None:
+    _step("send a report over TLS, before and after the system trusts the servers")
+    send = f"cd && hvgui {shlex.join(trial_delivery.REPORT)}"
+    authorities = chroot.root / "usr/local/share/ca-certificates"
+    with tempfile.TemporaryDirectory() as folder:
+        certificate, tls = trial_delivery.new_certificate(Path(folder))
+        with trial_delivery.servers(chroot.root / _HOME, tls) as servers:
+            said = chroot.run(f"{send} 2>&1 || true", user=_USER)
+            if servers.received() != (0, 0) or "certificate isn't trusted" not in said:
+                raise CheckError(f"an unknown certificate wasn't refused: {said[-800:]}")
+            shutil.copy(certificate, authorities)
+            chroot.run("update-ca-certificates")
+            chroot.run(send, user=_USER)
+            if servers.received() != (1, 1):
+                raise CheckError("the report didn't reach both the mail server and the webhook.")
 
 
 def _migrate_by_menu(chroot: Chroot, screen: Screen, pictures: Path) -> None:

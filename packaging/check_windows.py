@@ -22,6 +22,7 @@ from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
+import trial_delivery
 from dev_setup.console import ROOT, SetupError, print_heading, print_status
 from installers import portable_zip, windows_installer
 from windows_installation import ALL_USERS, ONE_USER, Installation, check_old_windows, expect
@@ -190,7 +191,7 @@ def other_stories_ignored() -> list[str]:
 
 
 def use(wine: Wine, program: tuple[str, ...]) -> None:
-    """Migrate a VM in the window, then export one and import it with a new ID on the command line."""
+    """Migrate a VM in the window, then export one, import it with a new ID, and send a report."""
     print_heading(f"Migrate, export and import with {' '.join(program)}")
     folder = _empty(wine.drive / "my labs")
     wine.run(*program, "--smoke", folder=folder, shown=True)
@@ -204,6 +205,9 @@ def use(wine: Wine, program: tuple[str, ...]) -> None:
     expect(taken_bytes < shown_bytes / 100, "the exported disks aren't sparse.")
     wine.run(*program, "import", "FS01", "lab.hvlab", "--name", "FS02", folder=folder, shown=True)
     _on_linux("-m", "hvgui", "verify", str(folder / "lab.hvlab"))
+    with trial_delivery.servers(folder) as servers:
+        wine.run(*program, *trial_delivery.REPORT, folder=folder)
+    expect(servers.received() == (1, 1), "the report didn't reach both the mail server and the webhook.")
     shutil.rmtree(folder)
 
 

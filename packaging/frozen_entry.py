@@ -4,9 +4,12 @@ import ctypes
 import io
 import multiprocessing
 import os
+import signal
 import sys
 from collections.abc import Callable
 from pathlib import Path
+
+import without_opengl  # noqa: F401  importing it installs it
 
 _BAD_INPUT, _WARNING_ICON = 2, 0x30
 
@@ -24,6 +27,10 @@ def _run_without_console(main: Callable[[], int]) -> int:
 
 
 if __name__ == "__main__":
+    if sys.platform == "linux":
+        # Python does this by itself, but cx_Freeze's interpreter doesn't. A closed connection would end the process.
+        signal.signal(signal.SIGPIPE, signal.SIG_IGN)
+        signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
     # Worker processes run this same program, and never get past this line.
     multiprocessing.freeze_support()
     from hvgui.cli import main

@@ -1,4 +1,4 @@
-# PyInstaller's spec for Linux, Windows and macOS, run by packaging/build.py. The rules for what is included
+# PyInstaller's spec for Windows and macOS, run by packaging/build.py. The rules for what is included
 # are in packaging/installers/contents.py, where they can be tested.
 import os
 import sys
@@ -24,22 +24,22 @@ analysis = Analysis(
         # So that Help, About hvgui can show the versions of the bundled packages.
         *(data for part in licences.parts() if part.package for data in copy_metadata(part.package)),
     ],
-    # chardet is compiled, so PyInstaller can't see what its modules import.
     hiddenimports=[
         *contents.HIDDEN_IMPORTS,
         *contents.own_modules(),
-        *collect_submodules("tzdata"),  # zoneinfo imports it by name.
-        *collect_submodules("chardet"),
         *contents.compiled_helpers("chardet"),
-        *collect_submodules("apprise", lambda name: name != "apprise.cli"),
+        *(
+            module
+            for package in contents.WHOLE_PACKAGES
+            for module in collect_submodules(package, lambda name: name not in contents.EXCLUDED_MODULES)
+        ),
     ],
     module_collection_mode=contents.MODULES_ALSO_AS_FILES,
-    runtime_hooks=[os.path.join(SPECPATH, "without_opengl.py")],
     excludes=list(contents.EXCLUDED_MODULES),
     optimize=0,  # docstrings are used: pydoc of the scenario, numpy's own
 )
-analysis.binaries = [one for one in analysis.binaries if contents.is_included(one[0], one[1], sys.platform)]
-analysis.datas = [one for one in analysis.datas if contents.is_included(one[0], one[1], sys.platform)]
+analysis.binaries = [one for one in analysis.binaries if contents.is_included(one[0], sys.platform)]
+analysis.datas = [one for one in analysis.datas if contents.is_included(one[0], sys.platform)]
 pure = PYZ(analysis.pure)
 
 
@@ -53,11 +53,11 @@ def program(name, console):
         strip=False,  # stripping breaks numpy's libraries
         upx=False,
         version=windows_version.version_resource(name) if sys.platform == "win32" else None,
-        icon=str(ICONS / ("hvgui.icns" if sys.platform == "darwin" else "hvgui.ico")) if sys.platform != "linux" else None,
+        icon=str(ICONS / ("hvgui.icns" if sys.platform == "darwin" else "hvgui.ico")),
     )
 
 
-programs = [program("hvgui", console=sys.platform == "linux")]
+programs = [program("hvgui", console=False)]
 if sys.platform == "win32":
     # A windowed program can't write to the terminal, so the commands need a console program.
     programs.append(program("hvgui-console", console=True))

@@ -250,7 +250,8 @@ def _requirements() -> list[str]:
 
 def _freezing_requirements() -> list[str]:
     lines = _FREEZING.read_text(encoding="utf-8").splitlines()
-    return [line.partition(";")[0] for line in lines if line and not line.startswith("#") and "darwin" not in line]
+    pins = (line for line in lines if line and not line.startswith("#"))
+    return [pin.partition(";")[0] for pin in pins if not pin.endswith(('== "darwin"', '== "linux"'))]
 
 
 def _state() -> str:

@@ -1,4 +1,4 @@
-"""A runtime hook of the frozen program that replaces Qt's OpenGL modules, which are left out to save 10 MB.
+"""Importing this replaces Qt's OpenGL modules, which the frozen program leaves out to save 10 MB.
 
 pyqtgraph imports them at once, but uses them only for curves that are drawn with OpenGL. hvgui has no such curves,
 because they are several times slower without a graphics card.

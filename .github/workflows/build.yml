@@ -41,7 +41,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          # In a container with an old C library (2.35): what is built there runs on everything newer.
+          # In a container with the oldest supported system, because the packages are tried where they're built.
           - os: ubuntu-latest
             container: ubuntu:22.04
             targets: deb run appimage wheel
@@ -62,7 +62,7 @@ jobs:
           apt-get update
           apt-get install -y software-properties-common
           add-apt-repository -y ppa:deadsnakes/ppa
-          apt-get install -y python3.15 python3.15-venv python3.15-dev libpython3.15 binutils curl makeself gzip xz-utils \
+          apt-get install -y python3.15 python3.15-venv binutils curl makeself gzip xz-utils \
             desktop-file-utils appstream lintian libegl1 libgl1 libxkbcommon0 libdbus-1-3 libfontconfig1 libglib2.0-0
           ln -s /usr/bin/python3.15 /usr/local/bin/python
         env:

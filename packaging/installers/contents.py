@@ -7,6 +7,8 @@ from pathlib import Path, PurePosixPath
 HIDDEN_IMPORTS = ("pyqtgraph", "PySide6.QtSvg")
 """Imported by name when the first graph is shown: pyqtgraph by hvgui, the others by pyqtgraph."""
 
+WHOLE_PACKAGES = ("tzdata", "chardet", "apprise")
+"""Packages whose modules no analysis finds: zoneinfo and Apprise import them by name, and chardet is compiled."""
 
 MODULES_ALSO_AS_FILES = {"apprise": "pyz+py"}
 """Apprise finds its services by listing their folder."""
@@ -41,7 +43,7 @@ EXCLUDED_MODULES = (
     # Parts of the standard library that hvgui doesn't use.
     "tkinter", "_tkinter", "turtle", "idlelib", "lib2to3", "ensurepip", "venv", "test", "curses", "readline",
     "xmlrpc", "pydoc_data", "_uuid", "bz2", "_bz2", "lzma", "_lzma", "compression.zstd", "_zstd",
-    "_codecs_hk", "_codecs_iso2022",
+    "_codecs_hk", "_codecs_iso2022", "_remote_debugging", "profiling.sampling",
     "ftplib", "imaplib", "poplib", "telnetlib", "nntplib", "audioop",
 )  # fmt: skip
 """Left out of the analysis, with whatever only they import."""
@@ -67,13 +69,6 @@ _QT_PLUGINS = {
 }  # fmt: skip
 """Qt's plugins that hvgui uses, by system. All others are left out, along with libraries that only they need."""
 
-_PYTHON_LIBRARIES = re.compile(r"lib(python3\.\d+|sqlite3|ffi|expat|z|mpdec)[.-]")
-"""Libraries that Python itself links to are bundled, because other distributions have other versions.
-
-Every other library from a Linux system's folders is left out: copies of desktop libraries would tie the program to the
-build machine and conflict with the drivers of the machine it runs on. The .deb depends on them by name.
-"""
-
 _QT_LIBRARIES_UNUSED = re.compile(
     r"(lib)?Qt6?(Qml|Quick|QuickControls|Designer|Sql|Test|Help|Concurrent|PrintSupport|UiTools|Network"
     r"|VirtualKeyboard|Pdf|EglFs|EglFSDeviceIntegration|WaylandEglCompositor|WaylandCompositor|Labs|ShaderTools)"
@@ -89,11 +84,10 @@ renderer, example data, and all package metadata except the version. The license
 """
 
 
-def is_included(place: str, source: str, system: str) -> bool:
+def is_included(place: str, system: str) -> bool:
     """Whether a file goes into the frozen program.
 
-    `place` is its path in the program, `source` its path on the build machine, `system` one of `linux`, `win32`,
-    `darwin`.
+    `place` is its path among the program's libraries, and `system` one of `linux`, `win32`, `darwin`.
     """
     path = PurePosixPath(place.replace("\\", "/"))
     text = str(path)
@@ -101,13 +95,5 @@ def is_included(place: str, source: str, system: str) -> bool:
         return text.partition("/plugins/")[2] in _QT_PLUGINS[system]
     # On macOS a library is a folder, and signing fails if only a part of it is there.
     frameworks = (part for part in path.parts if part.endswith(".framework"))
-    if _UNUSED_FILES.search(text) or any(_QT_LIBRARIES_UNUSED.match(name) for name in (path.name, *frameworks)):
-        return False
-    return system != "linux" or not _is_system_library(path.name, source)
-
-
-def _is_system_library(name: str, source: str) -> bool:
-    """Return whether a library belongs to the Linux build system rather than to Python or its packages."""
-    if ".so" not in name or "site-packages" in source or "lib-dynload" in source:
-        return False
-    return _PYTHON_LIBRARIES.match(name) is None
+    is_unused_library = any(_QT_LIBRARIES_UNUSED.match(name) for name in (path.name, *frameworks))
+    return not is_unused_library and not _UNUSED_FILES.search(text)

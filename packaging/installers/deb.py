@@ -44,7 +44,7 @@ DEPENDS = (
     "libwayland-client0",
     "libwayland-cursor0",
     "libwayland-egl1",
-    "libssl3 | libssl3t64",
+    "zlib1g",
     "ca-certificates",
     "fonts-dejavu-core | fonts-noto-core | fonts-liberation",
 )
@@ -89,10 +89,7 @@ def architecture() -> str:
 
 
 def needed_glibc(tree: Path) -> str:
-    """Return the oldest version of the C library that runs all binaries in a folder. Raises SetupError.
-
-    It depends on the system that the bundled Python was built for.
-    """
+    """Return the oldest version of the C library that runs all binaries in a folder. Raises SetupError."""
     files = [str(path) for path in tree.rglob("*") if path.is_file()]
     # objdump complains about each file that isn't a binary, and goes on.
     command = ["objdump", "--private-headers", *files]

@@ -1,18 +1,16 @@
 """The frozen program: hvgui with Python and all libraries in one folder, built in a separate environment."""
 
-import ctypes
 import hashlib
 import os
 import shutil
 import subprocess
 import sys
-import sysconfig
 from functools import cache
 from pathlib import Path
 
 from dev_setup.console import ROOT, SetupError, print_status, run_with_progress
 
-from installers import icons, windows_version
+from installers import icons, licences, windows_version
 from installers.project import dependencies, version
 
 BUILD = ROOT / "build"
@@ -22,6 +20,7 @@ SMOKE_SECONDS = 300
 _ENVIRONMENT = BUILD / "freeze-environment"
 _PINS = (ROOT / "packaging" / "constraints.txt", ROOT / "packaging" / "freeze-requirements.txt")
 _IS_WINDOWS = sys.platform == "win32"
+_IS_LINUX = sys.platform == "linux"
 
 
 class MissingToolError(SetupError):
@@ -30,25 +29,33 @@ class MissingToolError(SetupError):
 
 @cache
 def frozen() -> Path:
-    """Build, strip and smoke-test the program, once for all packages. Returns its folder.
+    """Build and smoke-test the program, once for all packages. Returns its folder.
 
     Raises SetupError.
     """
     python = environment()
     icon_folder = icons.draw(python, BUILD / "icons")
     print_status("Freezing; this takes a minute or two")
-    command = [str(python), "-m", "PyInstaller", "--noconfirm", "--log-level", "WARN"]
-    command += ["--distpath", str(FROZEN.parent), "--workpath", str(BUILD / "pyinstaller")]
     variables = os.environ | {"HVGUI_ICONS": str(icon_folder), "HVGUI_VERSION": version(), "PYTHONHASHSEED": "1"}
+    # cx_Freeze runs patchelf, which is in the environment.
+    variables["PATH"] = os.pathsep.join((str(python.parent), *os.get_exec_path()))
     log = BUILD / "freeze.log"
-    reason = run_with_progress([*command, str(ROOT / "packaging" / "hvgui.spec")], {}, log, variables)
+    reason = run_with_progress([str(python), *_freezer_arguments()], {}, log, variables)
     if reason is not None:
-        raise SetupError(f"PyInstaller failed ({reason}). The full output is in {log}.")
-    _strip()
+        raise SetupError(f"freezing failed ({reason}). The full output is in {log}.")
+    if _IS_LINUX:
+        licences.check_complete(FROZEN)
     if _IS_WINDOWS:
         windows_version.check_programs(FROZEN)
     run_smoke_test(program())
     return FROZEN
+
+
+def _freezer_arguments() -> list[str]:
+    if _IS_LINUX:
+        return [str(ROOT / "packaging" / "freeze_linux.py"), str(FROZEN)]
+    folders = ("--distpath", str(FROZEN.parent), "--workpath", str(BUILD / "pyinstaller"))
+    return ["-m", "PyInstaller", "--noconfirm", "--log-level", "WARN", *folders, str(ROOT / "packaging" / "hvgui.spec")]
 
 
 def program() -> Path:
@@ -56,21 +63,6 @@ def program() -> Path:
     if sys.platform == "darwin":
         return FROZEN.parent / "hvgui.app" / "Contents" / "MacOS" / "hvgui"
     return FROZEN / ("hvgui-console.exe" if _IS_WINDOWS else "hvgui")
-
-
-def unavailable_reason() -> str:
-    """Return why this Python can't be frozen and how to fix that, or an empty text if it can."""
-    if not sys.platform.startswith("linux"):
-        return ""
-    name = f"libpython{sys.version_info.major}.{sys.version_info.minor}"
-    folders = [Path(str(sysconfig.get_config_var(key))) for key in ("LIBDIR", "LIBPL") if sysconfig.get_config_var(key)]
-    if any(path.is_file() for folder in folders for path in folder.glob(f"{name}.so.*")):
-        return ""
-    try:
-        ctypes.CDLL(f"{name}.so.1.0")
-    except OSError:
-        return f"this Python's shared library {name}.so is missing (apt install {name})."
-    return ""
 
 
 def environment() -> Path:
@@ -96,15 +88,6 @@ def environment() -> Path:
         raise MissingToolError(f"pip couldn't install the build tools ({reason}). The full output is in {log}.")
     stamp.write_text(fingerprint, encoding="utf-8")
     return python
-
-
-def _strip() -> None:
-    """Strip debug symbols from Python's own libraries. Those of numpy and Qt must stay unchanged."""
-    if not sys.platform.startswith("linux"):
-        return
-    inside = FROZEN / "_internal"
-    own = [*inside.glob("libpython3*.so*"), *inside.glob("python3*/lib-dynload/*.so")]
-    subprocess.run(["strip", "--strip-unneeded", *(str(path) for path in own if not path.is_symlink())], check=True)
 
 
 def run_smoke_test(executable: Path) -> None:

@@ -3,9 +3,10 @@
 import re
 import tomllib
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from pathlib import Path
 
-from dev_setup.console import ROOT
+from dev_setup.console import ROOT, SetupError
 
 from installers import project
 
@@ -21,7 +22,7 @@ FOLDER = ROOT / "resources" / "licences"
 class Part:
     """A component of hvgui.
 
-    `files` is its location in the Debian package, if it has its own. `source` lists the archives of its source code, if
+    `files` is its location in the Debian package, if it's in there. `source` lists the archives of its source code, if
     its license requires them.
     """
 
@@ -42,6 +43,19 @@ def parts(folder: Path = FOLDER) -> tuple[Part, ...]:
     return tuple(Part(**{**entry, "files": tuple(entry.get("files", ()))}) for entry in listed)
 
 
+def check_complete(program: Path) -> None:
+    """Raise SetupError if a file in the folder of the frozen Linux program belongs to no part."""
+    patterns = [pattern for part in parts() for pattern in part.files if pattern != "*"]
+    places = (path.relative_to(program) for path in program.rglob("*") if path.is_file())
+    unlisted = {
+        "/".join(place.parts[:2])
+        for place in places
+        if not any(fnmatchcase(f"usr/lib/hvgui/{place.as_posix()}", pattern) for pattern in patterns)
+    }
+    if unlisted:
+        raise SetupError(f"resources/licences/parts.toml names no license for {', '.join(sorted(unlisted))}.")
+
+
 def debian_copyright() -> str:
     """The copyright file of the package (Debian's machine-readable format 1.0)."""
     stanzas = [
@@ -49,11 +63,10 @@ def debian_copyright() -> str:
         f"Upstream-Name: hvgui\nSource: {project.HOMEPAGE}\n"
     ]
     texts: dict[str, str] = {}
-    for part in parts():
+    for part in (part for part in parts() if part.files):
         name = _short_name(part)
         texts[name] = part.text
-        # Components without their own files are packed into the executable, together with hvgui's modules.
-        files = "\n ".join(part.files or (f"usr/lib/hvgui/hvgui:{part.name}",))
+        files = "\n ".join(part.files)
         comment = "".join(f" {address}\n" for address in part.source.split())
         comment = comment and f"Comment: The source code is available at\n{comment}"
         stanzas.append(f"Files: {files}\nCopyright: {part.copyright}\nLicense: {name}\n{comment}")

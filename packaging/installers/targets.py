@@ -24,33 +24,32 @@ class Target:
     """The programs that the target needs, each with where to get it."""
 
 
-_FREEZING = (("strip", "apt install binutils"),) if sys.platform.startswith("linux") else ()
 _ALL = tuple(SYSTEMS)
 
 TARGETS = {
     target.name: target
     for target in (
-        Target("frozen", "the frozen program", lambda _: freezing.frozen(), _ALL, _FREEZING),
+        Target("frozen", "the frozen program", lambda _: freezing.frozen(), _ALL),
         Target(
             "deb",
             "the package for Debian and Ubuntu",
             deb.build,
             ("linux",),
-            (*_FREEZING, ("dpkg-deb", "it comes with Debian and Ubuntu"), ("gzip", "apt install gzip")),
+            (("dpkg-deb", "it comes with Debian and Ubuntu"), ("objdump", "apt install binutils")),
         ),
         Target(
             "run",
             "the self-extracting installer for other Linux distributions",
             self_extracting.build,
             ("linux",),
-            (*_FREEZING, ("makeself", "apt install makeself")),
+            (("makeself", "apt install makeself"),),
         ),
         Target(
             "appimage",
             "the AppImage",
             appimage.build,
             ("linux",),
-            (*_FREEZING, ("appimagetool", "https://github.com/AppImage/appimagetool, as the CI workflow does")),
+            (("appimagetool", "https://github.com/AppImage/appimagetool, as the CI workflow does"),),
         ),
         Target(
             "windows",
@@ -73,6 +72,4 @@ def unavailable_reason(target: Target) -> str:
         here = SYSTEMS.get(sys.platform, platform.system())
         return f"it must be built on {needed}, and this is {here}. The workflow .github/workflows/build.yml builds it."
     missing = [f"{tool} ({source})" for tool, source in target.tools if shutil.which(tool) is None]
-    if missing:
-        return f"it requires {' and '.join(missing)}."
-    return "" if target.name == "wheel" else freezing.unavailable_reason()
+    return f"it requires {' and '.join(missing)}." if missing else ""

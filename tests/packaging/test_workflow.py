@@ -80,8 +80,7 @@ def test_every_target_is_built_on_a_capable_system(workflow: dict[str, Any]) -> 
     assert built == TARGETS.keys() - {"frozen"}
 
 
-def test_linux_packages_are_built_on_an_old_c_library(workflow: dict[str, Any]) -> None:
-    """A program that was linked on a newer system doesn't start on an older one that the README promises."""
+def test_linux_packages_are_tried_on_the_oldest_supported_system(workflow: dict[str, Any]) -> None:
     build = workflow["jobs"]["build"]
     (linux,) = (one for one in build["strategy"]["matrix"]["include"] if one["os"].startswith("ubuntu"))
     assert linux["container"] == "ubuntu:22.04"
