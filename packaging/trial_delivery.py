@@ -1,6 +1,7 @@
 """Has an installed hvgui send a report by mail and to a webhook. Both servers are on this computer's loopback."""
 
 import contextlib
+import logging
 import ssl
 import subprocess
 from collections.abc import Iterator
@@ -39,6 +40,7 @@ def new_certificate(folder: Path) -> tuple[Path, ssl.SSLContext]:
 @contextlib.contextmanager
 def servers(folder: Path, tls: ssl.SSLContext | None = None) -> Iterator[Servers]:
     """Run both servers, and write their addresses into a folder."""
+    logging.getLogger("mail.log").disabled = True  # aiosmtpd prints a traceback when a client refuses its certificate.
     with MailServer().running(tls) as mail, WebServer().running(tls) as web:
         addresses = [mail.address, web.address]
         if tls is not None:
