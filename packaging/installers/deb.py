@@ -57,6 +57,8 @@ hvgui: custom-library-search-path
 hvgui: embedded-library
 hvgui: hardening-no-pie
 hvgui: library-not-linked-against-libc
+hvgui: package-installs-python-bytecode
+hvgui: package-installs-python-pycache-dir
 hvgui: shared-library-lacks-prerequisites
 hvgui: unstripped-binary-or-object
 """
