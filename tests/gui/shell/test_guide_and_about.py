@@ -116,7 +116,7 @@ def _list_titles(layout: Layout, depth: int = 0) -> Iterator[str]:
 _LISTS = {title for layout in MENU_BAR.values() for title in _list_titles(layout)}
 _BUTTONS = {
     *("Save example files...", "Save report...", "Compare with transcript...", "Findings...", "Add files..."),
-    "Begin the night...",
+    *("Begin the night...", "Add mail..."),
     *(
         "Accept this risk...",
         "Runbook...",
@@ -153,7 +153,8 @@ def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
     """Bold text must be the label of a command, a tab, a page, a field or a sample."""
     texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS
     texts |= {RESTS_ON, WHAT_WAS_CHECKED, "Checkpoints"}  # The source has the older term, Snapshots.
-    for path in Path(hvgui.gui.__file__).parent.rglob("*.py"):
+    window = Path(hvgui.gui.__file__).parent
+    for path in (*window.rglob("*.py"), *(window.parent / "lab" / "drafts").rglob("*.py")):
         constants = (node for node in ast.walk(ast.parse(path.read_bytes())) if isinstance(node, ast.Constant))
         texts |= {node.value.replace("&", "") for node in constants if isinstance(node.value, str)}
     installer = windows_installer.SCRIPT.read_text(encoding="utf-8")

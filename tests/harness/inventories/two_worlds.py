@@ -116,12 +116,17 @@ def unmarked_differences(first: Iterable[Shown], second: Iterable[Shown]) -> lis
     return [f"{place}: {one} or {other}" for place, (one, other) in faults.items()]
 
 
+def _place_of(shown: Shown) -> str:
+    """A sentence for which a card's line has no room stands in a row below the card."""
+    return shown.place.replace("_AnswerLabel verdict outcome", "WrappedLabel")
+
+
 def _only_in(own: list[Shown], other: list[Shown]) -> Iterator[Shown]:
     texts: dict[str, set[str]] = {}
     for shown in other:
-        texts.setdefault(shown.place, set()).add(shown.text)
+        texts.setdefault(_place_of(shown), set()).add(shown.text)
     for shown in dict.fromkeys(own):
-        there = texts.get(shown.place, set())
+        there = texts.get(_place_of(shown), set())
         is_in_tooltip = shown.needs_room and any(shown.text in text for text in there)
         if shown.text not in there and not is_in_tooltip:
             yield shown
