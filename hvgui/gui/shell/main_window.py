@@ -63,6 +63,7 @@ _MENU_TITLES = (
 """Shown until the menus of `menu_layout` replace them."""
 _COMMAND_MODULES = (
     "hvgui.requests.findings.faults",
+    "hvgui.requests.findings.volumes",
     "hvgui.requests.findings.request_warnings",
     "hvgui.gui.commands.command",
     "hvgui.requests.migration.live_migration",

@@ -85,10 +85,12 @@ def test_a_status_item_gives_its_reason_and_leads_to_its_tab(
     assert window.panes is not None
     item_row = window.panes.page.status_line.item_row
     window.panes.cluster_view.health.stop()  # Its findings would come first in the line.
+    cluster = window.context.cluster
+    cluster.put(replace(cluster.nodes[NodeId(1)], state=NodeState.DOWN))  # Sound votes get no item.
     qtbot.waitUntil(lambda: window.context.required_bridge.tick() or not item_row.is_stale, timeout=20_000)
-    votes = item_row.buttons[1]
+    (votes,) = (button for button in item_row.buttons if "votes" in button.accessibleName())
     item_row.renew(is_stale=True)
-    assert votes.accessibleName() == "3 of 3 votes (out of date)"
+    assert votes.accessibleName() == "2 of 3 votes, none to spare (out of date)"
     qtbot.mouseClick(votes, Qt.MouseButton.LeftButton)
     menu = QApplication.activePopupWidget()
     assert isinstance(menu, QMenu)

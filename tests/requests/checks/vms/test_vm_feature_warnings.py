@@ -93,7 +93,7 @@ AutomaticStartAction AutomaticStartDelay AutomaticStopAction AutomaticCriticalEr
 AutomaticCriticalErrorActionTimeout CheckpointType Checkpoints ParentSnapshotId LastSuccessfulBackupTime
 Replication ReplicationMode ReplicationState ReplicationHealth ConfigurationLocation SnapshotFileLocation
 SmartPagingFilePath ScsiControllers NetworkAdapters IPAddresses GuestSystem GuestIsDomainController
-IntegrationServicesVersion AutomaticCheckpointsEnabled
+IntegrationServicesVersion AutomaticCheckpointsEnabled BootOrder
 """
 """The properties of a VM that are states, sizes, settings, or parts that every VM has."""
 
