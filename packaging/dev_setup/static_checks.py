@@ -20,6 +20,7 @@ SYSTEM_MODULES = (
         "shutil",
         "signal",
         "socket",
+        "ssl",
         "stat",
         "subprocess",
         "sys",

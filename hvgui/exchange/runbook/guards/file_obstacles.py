@@ -18,6 +18,7 @@ from hvgui.requests.checks.disks.needed_files import FILE_NEEDED, user_names
 
 KEEPING_VERBS = ("move", "change")
 """What keeps the data of a file. Nothing valid builds on one that a running VM writes to."""
+SILENT_NODE = "silent-node"
 _ROLE_IS_STOPPED = "its role is stopped, so no node lists it"
 _UNSEEN_TOPICS = (Topic.DISK_SIZES, Topic.DISK_CHAINS)
 
@@ -92,7 +93,7 @@ def _is_silent(cluster: Cluster, node: NodeId) -> bool:
 def _silent_node(cluster: Cluster, node: NodeId, vm: VirtualMachine) -> Obstacle:
     name = cluster.nodes[node].name
     return Obstacle(
-        "silent-node",
+        SILENT_NODE,
         f"{name} can't be asked whether one of its VMs needs a file of {vm.name}.",
         _remedy("Bring the node back", WayPast.CHECK_BOX),
         name,

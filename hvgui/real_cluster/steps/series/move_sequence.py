@@ -4,6 +4,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.step_records import RealStepKind
+from hvgui.exchange.runbook.guards.file_obstacles import SILENT_NODE, search_obstacles
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
 from hvgui.real_cluster.steps.journal import StepJournal
@@ -61,6 +62,18 @@ class MoveSequence(StepSequence):
         nodes = (node.id for node in cluster.nodes.values() if seen.is_own_node(node.name))
         if any(busy_nodes(cluster, node, node) for node in nodes):
             return f"hvgui waits until another storage migration on {seen.goal.node} has ended."
+        return self._describe_silence(cluster, seen.goal.vm)
+
+    def _describe_silence(self, cluster: Cluster, guid: str) -> str:
+        """A node that misses a few polls would refuse a move whose files its VMs may need."""
+        vm = next((vm for vm in cluster.vms.values() if vm.guid.lower() == guid), None)
+        if vm is None:
+            return ""
+        accepted_keys = self.confirmed.accepted_keys
+        up_names = {node.name for node in cluster.member_nodes if node.is_up}
+        for obstacle in search_obstacles(cluster, vm, vm.disks, "move"):
+            if obstacle.code == SILENT_NODE and obstacle.object_id in up_names and obstacle.key not in accepted_keys:
+                return f"hvgui waits for an answer from {obstacle.object_id}."
         return ""
 
     def _note_wait(self, update: Update) -> None:

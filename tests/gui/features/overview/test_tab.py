@@ -87,6 +87,7 @@ def test_a_status_item_gives_its_reason_and_leads_to_its_tab(
     window.panes.cluster_view.health.stop()  # Its findings would come first in the line.
     cluster = window.context.cluster
     cluster.put(replace(cluster.nodes[NodeId(1)], state=NodeState.DOWN))  # Sound votes get no item.
+    item_row.renew(is_stale=True)
     qtbot.waitUntil(lambda: window.context.required_bridge.tick() or not item_row.is_stale, timeout=20_000)
     (votes,) = (button for button in item_row.buttons if "votes" in button.accessibleName())
     item_row.renew(is_stale=True)

@@ -118,7 +118,8 @@ def test_forecast_what_if_and_overview_agree_on_a_drain(name: str, node: str, fu
     cluster, real = after.world.cluster, after.assess()
     assert _troubles(foretold.consequences.without(Aspect.CLIENTS)) <= _troubles(real)
     shown = overview_verdicts(cluster, metrics_sample(after.world))
-    assert Counter(one.tone for one in shown) == Counter(one.rating for one in real.statements)
+    assert [one.rating for one in real.statements if one.aspect is Aspect.QUORUM] == [Rating.GOOD], "So it's not shown."
+    assert Counter(one.tone for one in shown) == Counter(one.rating for one in real.without(Aspect.QUORUM).statements)
     for one in real.without(Aspect.NODE_STATE).troubles:
         assert any(verdict.why.startswith(one.sentence) for verdict in shown)
 
