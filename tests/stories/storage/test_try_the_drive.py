@@ -173,7 +173,8 @@ def test_card_warns_before_a_write_fills_the_volume(qtbot, furnished):
     panel = _adds(qtbot, dialog)
     assert panel.job.wanted_bytes < 10 * GIB, "the proposal fits"
     _types(qtbot, panel, "30")
-    _reads(qtbot, dialog, "will be unavailable for lack of space on Volume1")
+    _reads(qtbot, dialog, "9 VMs would pause within a minute")
+    assert "hours" not in dialog.answer.text, "That is how long the volume lasts without the write."
     assert dialog.answer.brief.rating is Rating.BAD
     assert panel.button.text() == "&Write anyway"
     qtbot.keyClick(panel.size_field, Qt.Key.Key_Return)
