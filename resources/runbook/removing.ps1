@@ -49,15 +49,3 @@ function Assert-RoleHoldsOnly($Role, $VM) {
         throw "The role $($Role.Name) also holds $($resource.Name), which would be deleted with it. Move that out of the role$(Get-OrIgnore $Role.Name)."
     }
 }
-
-function Assert-VMGone([string] $Name, [string] $Id, [string] $On) {
-    # Only the VM's own node has to answer.
-    foreach ($node in @(Get-RunningNodes)) {
-        try { $found = @(Get-NodeVM $node | Where-Object { "$($_.Id)" -eq $Id }) }
-        catch {
-            if ($node -eq $On) { throw }
-            continue
-        }
-        if ($found) { throw "$node still lists $Name." }
-    }
-}

@@ -381,7 +381,8 @@ def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator
     if vm.highly_available:
         yield count_is(f"roles named {vm.role_name}", f"Get-ClusterGroup | {where_name_is(vm.role_name)}", 0)
     if is_2012(cluster) and has_id(cluster, vm):
-        yield f"Assert-VMGone {quoted(vm.name)} {quoted(vm.guid)} -On {quoted(node_name(cluster, vm.owner))}"
+        count = f"(Get-VMCount {quoted(vm.name)} -On {quoted(node_name(cluster, vm.owner))} -Id {quoted(vm.guid)})"
+        yield value_is(f"The number of VMs with the ID of {vm.name}", count, 0)
     elif is_2012(cluster):
         others = sum(other.name.casefold() == vm.name.casefold() for other in cluster.vms.values()) - 1
         yield value_is(f"The number of VMs named {vm.name}", f"(Get-VMCount {quoted(vm.name)})", others)
