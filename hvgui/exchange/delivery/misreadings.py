@@ -32,7 +32,9 @@ def misread_login(address: str) -> str:
     # What is left of the password may pass for a port. The real port then follows the real server.
     has_later_server = not login and re.match(r"[^=]*@[^/?=]*:\d", rest)
     has_later_at = bool(login) and re.match(r"\?[^=]*@", rest)
-    if "@" in login or "#" in login or login.count(":") > 1 or is_cut_short or has_later_server or has_later_at:
+    has_bare_sign = "@" in login or "#" in login or login.count(":") > 1
+    ends_too_early = is_cut_short or has_later_server or has_later_at
+    if has_bare_sign or ends_too_early:
         return f"has a sign in its login that would be misread. {LOGIN_RULE}"
     return ""
 

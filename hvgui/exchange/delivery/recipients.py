@@ -73,7 +73,8 @@ class Recipient:
         if row is not None:
             setattr(service, list_name, [targets[row]])
             if _is_mail(service):
-                service.cc, service.bcc = set(), set()
+                service.cc = set()
+                service.bcc = set()
             if len(targets) > 1:
                 self.label = f"{'mailbox' if _is_mail(service) else 'recipient'} {row + 1} of {self.label}"
         self.key = _key_of(service, address, None if row is None else targets[row])
@@ -193,7 +194,9 @@ def _recipients_of_line(address: str, line_number: int) -> Iterator[Recipient]:
     """Raises AddressError. If only a part of the line would be dropped, its other recipients come first."""
     service = _service_of(address, line_number)
     _, targets = _targets_of(service, address)
-    for row in range(len(targets)) if targets else (None,):
+    if not targets:
+        yield Recipient(address, line_number, None)
+    for row in range(len(targets)):
         yield Recipient(address, line_number, row)
     mistake = misreadings.misread_options(address, service.template_args if _is_smtp(service) else None)
     if not mistake and _is_smtp(service) and _drops_a_mailbox(service, address, len(targets)):
