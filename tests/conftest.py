@@ -20,6 +20,11 @@ if sys.dont_write_bytecode:
 # Otherwise numpy starts a thread for each processor in each of these processes, and they spin while they wait.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 
+# A lazy import that is first used while a test has patched its name would keep the patch for all later tests.
+# The processes that tests start keep their lazy imports.
+if hasattr(sys, "set_lazy_imports_filter"):  # Wine has Python 3.14.
+    sys.set_lazy_imports_filter(lambda importer, _name, _members: not importer.startswith("hvgui"))
+
 if TYPE_CHECKING:
     from tests.harness.powershell.mock_cluster import MockCluster
 

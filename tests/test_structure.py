@@ -1,8 +1,6 @@
 """The layout of the source: matching names for requests and their handlers, and no import circles."""
 
 import graphlib
-import re
-from pathlib import Path
 
 import grimp
 import pytest
@@ -10,7 +8,6 @@ import pytest
 import hvgui.engine.run  # noqa: F401 - registers the handlers
 from hvgui.engine.state.agenda import HANDLERS
 from hvgui.requests.catalogue import REQUEST_TYPES
-from tests.harness.layers import layers_of
 
 
 @pytest.fixture(scope="module")
@@ -45,24 +42,3 @@ def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) ->
     # `hvgui.Lab` is imported on first use, after the package itself is complete.
     order = graphlib.TopologicalSorter(imports | {"hvgui": imports["hvgui"] - {"hvgui.simulation"}})
     assert len(list(order.static_order())) == len(imports)
-
-
-@pytest.mark.extended
-def test_imports_by_name_keep_to_the_layers_of_the_window() -> None:
-    """The import contracts can't see them. What another feature does is reached through a command or the window."""
-    root = Path(__file__).resolve().parents[1]
-    depths = layers_of("hvgui.gui")
-    gui = root / "hvgui" / "gui"
-    evasions = []
-    for path in gui.rglob("*.py"):
-        importer = path.relative_to(gui).parts
-        code = re.sub(r"`[^`\n]*`", "", path.read_text(encoding="utf-8"))  # without the examples in docstrings
-        for module in re.findall(rf'"((?:{"|".join(depths)})\.[\w.]+):[\w{{]', code):
-            imported = module.split(".")
-            if importer[0] == imported[0]:
-                is_allowed = importer[0] != "features" or importer[1] == imported[1]
-            else:
-                is_allowed = depths[importer[0]] < depths[imported[0]]
-            if not is_allowed:
-                evasions.append(f"{'/'.join(importer)} imports {module}")
-    assert evasions == []

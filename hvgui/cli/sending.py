@@ -8,10 +8,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from hvgui.cli.terminal import BadInputError, OutputError
+lazy from hvgui.cluster.values.names import as_file_name
+lazy from hvgui.exchange.delivery.addresses import AddressError
+lazy from hvgui.exchange.delivery.backlog import BadLine
+lazy from hvgui.exchange.delivery.recipients import recipients_of
+lazy from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
+lazy from hvgui.lab.daily.risks import LabRisks
+lazy from hvgui.lab.messages.errors import LabError
 
 if TYPE_CHECKING:
     from hvgui.exchange.delivery.backlog import Addressee
-    from hvgui.lab.daily.risks import LabRisks
 
 _QUOTE_PATHS = "Check the flags, and put a path with spaces in quotes."
 
@@ -45,9 +51,6 @@ def read_recipients(path: Path | None) -> list[Addressee]:
     """Return the recipients of `--notify`. Without it, Apprise isn't even imported. Raises BadInputError."""
     if path is None:
         return []
-    from hvgui.exchange.delivery.addresses import AddressError
-    from hvgui.exchange.delivery.recipients import recipients_of
-
     try:
         return recipients_of(path)
     except AddressError as error:
@@ -56,16 +59,11 @@ def read_recipients(path: Path | None) -> list[Addressee]:
 
 def mistakes_among(recipients: Sequence[Addressee]) -> list[str]:
     """Return what is wrong with the bad lines, which stop no other address."""
-    from hvgui.exchange.delivery.backlog import BadLine
-
     return [recipient.why for recipient in recipients if isinstance(recipient, BadLine)]
 
 
 def kept_path(options: argparse.Namespace, suffix: str) -> Path:
     """Return a file that keeps what was sent: beside the recording, or else beside the addresses."""
-    from hvgui.cluster.values.names import as_file_name
-    from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
-
     if options.record is not None and options.record.suffix.lower() == RECORDING_SUFFIX:
         return Path(f"{options.record}-{suffix}")
     return Path(f"{options.notify}-{as_file_name(entered_name(options)).casefold()}-{suffix}")
@@ -98,9 +96,6 @@ def read_risks(path: Path | None) -> LabRisks | None:
     """Return the risks of `--risks`. Raises BadInputError."""
     if path is None:
         return None
-    from hvgui.lab.daily.risks import LabRisks
-    from hvgui.lab.messages.errors import LabError
-
     try:
         return LabRisks.read(path)
     except LabError as error:

@@ -9,6 +9,13 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Protocol
+lazy import json
+
+lazy import msgspec
+lazy from rich.console import Console
+lazy from rich.markup import escape
+lazy from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
+lazy from rich.progress import Progress as RichProgress
 
 from hvgui.cluster.values.units import one_line
 
@@ -89,16 +96,12 @@ def _output() -> Iterator[None]:
 
 def print_json(value: object) -> None:
     """Print a value as indented JSON. Characters that the output's encoding lacks are escaped."""
-    import msgspec
-
     text = msgspec.json.format(msgspec.json.encode(value), indent=2).decode()
     _write(f"{_escaped(text, sys.stdout.encoding or 'utf-8')}\n")
 
 
 def print_json_line(value: object) -> None:
     """Print a value as one line of JSON."""
-    import msgspec
-
     text = msgspec.json.encode(value).decode()
     _write(f"{_escaped(text, sys.stdout.encoding or 'utf-8')}\n")
 
@@ -109,8 +112,6 @@ def _escaped(text: str, encoding: str) -> str:
     try:
         text.encode(encoding)
     except UnicodeEncodeError:
-        import json
-
         return "".join(character if character < "\x80" else json.dumps(character)[1:-1] for character in text)
     return text
 
@@ -170,11 +171,6 @@ class _Lines:
 
 @contextmanager
 def _bar(title: str) -> Iterator[Progress]:
-    from rich.console import Console
-    from rich.markup import escape
-    from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
-    from rich.progress import Progress as RichProgress
-
     columns = (TextColumn("{task.description}"), BarColumn(), TimeRemainingColumn(), TextColumn("{task.fields[text]}"))
     with RichProgress(*columns, console=Console(stderr=True), transient=True) as bars:
         task = bars.add_task(escape(title), total=None, text="")

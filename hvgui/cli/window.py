@@ -1,16 +1,20 @@
 """Opens the window, or tests it without a screen for `hvgui --smoke`. Qt is imported only then."""
 
 import gc
-import importlib
 import os
 import sys
 from collections.abc import MutableMapping
 from pathlib import Path
+lazy import difflib
 
 from hvgui.cli.arguments import COMMANDS
 from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, flush, print_line
 from hvgui.cluster.values.units import one_line
 from hvgui.shipped import shipped_file
+lazy from hvgui.exchange.building.sample_catalog import available_samples, names_with_editions, sample_named
+lazy from hvgui.exchange.files.file_status import path_exists
+lazy from hvgui.gui.shell.application import run_window
+lazy from hvgui.gui.shell.smoke_test import run_smoke
 
 OLDEST_WINDOWS_BUILD = 17763
 
@@ -32,8 +36,6 @@ def open_window(opened: str | None, *, follows_this_computer: bool = False) -> i
     gc.disable()
     try:
         _load_qt()
-        from hvgui.gui.shell.application import run_window
-
         return run_window(opened, follows_this_computer=follows_this_computer)
     finally:
         gc.enable()
@@ -42,10 +44,10 @@ def open_window(opened: str | None, *, follows_this_computer: bool = False) -> i
 def _load_qt() -> None:
     """Import Qt. Raises BadInputError if it lacks a system library, which a wheel can't bring along."""
     try:
-        from hvgui.gui.shell.import_hook import skip_pyside_import_hook
+        from hvgui.gui.shell.import_hook import skip_pyside_import_hook  # noqa: PLC0415  guarded
 
         skip_pyside_import_hook()
-        importlib.import_module("PySide6.QtWidgets")
+        import PySide6.QtWidgets  # noqa: F401, PLC0415  guarded
     except ImportError as error:
         raise BadInputError(
             f"can't open the window because Qt can't be loaded ({error}). Install the package that contains what is "
@@ -65,8 +67,6 @@ def check_windows_version() -> None:
 
 def check_opened(opened: str) -> None:
     """Check that the text is a file or the name of a sample. Raises BadInputError."""
-    from hvgui.exchange.files.file_status import path_exists
-
     try:
         if path_exists(Path(opened)) and Path(opened).is_file():
             return
@@ -75,10 +75,6 @@ def check_opened(opened: str) -> None:
     # The catalog imports all records, which the window needn't wait for.
     if opened in {file.stem for file in shipped_file("samples").glob("*.toml")}:
         return
-    import difflib
-
-    from hvgui.exchange.building.sample_catalog import available_samples, names_with_editions, sample_named
-
     if sample_named(opened) is None:
         similar = difflib.get_close_matches(opened, (*COMMANDS, *names_with_editions()), 1, 0.6)
         hint = f"did you mean '{similar[0]}'?" if similar else f"available samples: {available_samples()}."
@@ -96,8 +92,6 @@ def run_smoke_test() -> int:
     draw_off_screen()
     try:
         check_windows_version()
-        from hvgui.gui.shell.smoke_test import run_smoke
-
         problem = run_smoke(_print_step)
     except Exception as error:  # noqa: BLE001  a broken installation gets a message, not a traceback
         problem = f"{type(error).__name__}: {error}"

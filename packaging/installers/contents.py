@@ -5,7 +5,7 @@ from importlib import metadata
 from pathlib import Path, PurePosixPath
 
 HIDDEN_IMPORTS = ("pyqtgraph", "PySide6.QtSvg")
-"""Imported by name when the first graph is shown: pyqtgraph by hvgui, the others by pyqtgraph."""
+"""Imported when the first graph is shown: pyqtgraph lazily by hvgui, the others by name by pyqtgraph."""
 
 WHOLE_PACKAGES = ("tzdata", "chardet", "apprise")
 """Packages whose modules no analysis finds: zoneinfo and Apprise import them by name, and chardet is compiled."""
@@ -15,7 +15,7 @@ MODULES_ALSO_AS_FILES = {"apprise": "pyz+py"}
 
 
 def own_modules() -> tuple[str, ...]:
-    """Return all modules of hvgui. Commands and dialogs are imported by name, which PyInstaller doesn't follow."""
+    """Return all modules of hvgui. A freezer may not follow `lazy` imports."""
     top = Path(__file__).resolve().parents[2]
     names = (path.relative_to(top).with_suffix("").parts for path in (top / "hvgui").rglob("*.py"))
     return tuple(sorted(".".join(parts).removesuffix(".__init__") for parts in names))

@@ -4,7 +4,6 @@ import argparse
 import re
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
-from importlib import import_module
 from pathlib import Path
 from unittest import mock
 
@@ -37,9 +36,8 @@ _OF_THE_RUN = re.compile(r"[-\d :]+UTC|\(?([\d.]+ ms|\d\.\d s|0 s)\)?")
 
 
 def _has_report(command: str) -> bool:
-    module, _, function = COMMANDS[command].function.partition(":")
     parser = argparse.ArgumentParser()
-    getattr(import_module(f"hvgui.cli.commands.{module}"), function)(parser)
+    COMMANDS[command].add_arguments(parser)
     return "--html" in parser.format_usage()
 
 

@@ -26,9 +26,19 @@ from hvgui.cli.terminal import (
     print_lines,
     progress,
 )
+lazy from hvgui.cli.alerting import Alerting
+lazy from hvgui.cli.commands.follow_check import run_check
+lazy from hvgui.cli.files import check_output
+lazy from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
+lazy from hvgui.exchange.inventory.collector import checked_name
+lazy from hvgui.exchange.inventory.format.powershell_json import InventoryError
+lazy from hvgui.real_cluster.following.console_output import event_lines, first_lines, reading_for_programs
+lazy from hvgui.real_cluster.following.presence import Presence
+lazy from hvgui.real_cluster.following.session import FollowedSession
+lazy from hvgui.real_cluster.powershell.source import PowerShellSource
+lazy from hvgui.real_cluster.practice.practice import PracticeSource
 
 if TYPE_CHECKING:
-    from hvgui.cli.alerting import Alerting
     from hvgui.exchange.recording.source import ReadingSource
     from hvgui.real_cluster.following.follower import Update
 
@@ -88,8 +98,6 @@ def run_follow(options: argparse.Namespace) -> int:
     """Follow until the time is over or a signal comes. Raises BadInputError if the cluster can't be read at all."""
     if options.notify is None or options.check:
         return _follow(options, None)
-    from hvgui.cli.alerting import Alerting
-
     with Alerting(options) as alerting:
         code = _follow(options, alerting)
     if code == INTERRUPTED:
@@ -100,8 +108,6 @@ def run_follow(options: argparse.Namespace) -> int:
 def _send_mistake(options: argparse.Namespace, mistake: BadInputError) -> None:
     """Raises BadInputError."""
     if not options.check:
-        from hvgui.cli.alerting import Alerting
-
         with Alerting(options):
             raise mistake
 
@@ -136,7 +142,6 @@ def _follow_with_alerts(
     options: argparse.Namespace, alerting: Alerting, seconds: float, signals: list[int]
 ) -> _Following:
     """A window that writes the same recording mustn't stop the alerts. They go on without it, until it's free."""
-    from hvgui.real_cluster.following.presence import Presence
 
     def is_window_recording() -> bool:
         return options.record is not None and Presence.of_window(options.record).is_announced()
@@ -163,16 +168,11 @@ def _check_connection(options: argparse.Namespace) -> int:
         raise BadInputError("--check sends no alerts. Leave out --notify and --risks.")
     if options.record is not None or options.seconds is not None:
         raise BadInputError("--check sends each query once and records nothing. Leave out --record and --seconds.")
-    from hvgui.cli.commands.follow_check import run_check
-
     return run_check(options.cluster, as_json=options.json, is_anonymized=options.anonymize, failure=options.fail)
 
 
 def check_recording(path: Path) -> None:
     """Find the most common mistakes before the first reading, which can take minutes. Raises BadInputError."""
-    from hvgui.cli.files import check_output
-    from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
-
     if path.suffix.lower() != RECORDING_SUFFIX:
         raise BadInputError(f"Can't record to {path}. Enter a file name that ends with {RECORDING_SUFFIX}.")
     check_output(path, overwrite=True)
@@ -181,13 +181,7 @@ def check_recording(path: Path) -> None:
 def source_of(cluster: str | None) -> ReadingSource:
     """Return the source of a real cluster, or without a name the practice cluster. Raises BadInputError."""
     if cluster is None:
-        from hvgui.real_cluster.practice.practice import PracticeSource
-
         return PracticeSource()
-    from hvgui.exchange.inventory.collector import checked_name
-    from hvgui.exchange.inventory.format.powershell_json import InventoryError
-    from hvgui.real_cluster.powershell.source import PowerShellSource
-
     try:
         return PowerShellSource(checked_name(cluster))
     except InventoryError as error:
@@ -226,8 +220,6 @@ class _Following:
     """
 
     def __init__(self, source: ReadingSource, recording: Path | None, *, as_json: bool) -> None:
-        from hvgui.real_cluster.following.session import FollowedSession
-
         self._as_json = as_json
         self._waiting: queue.Queue[list[str] | dict[str, object]] = queue.Queue(_MAX_WAITING_READINGS)
         self._left_out = 0
@@ -294,8 +286,6 @@ class _Following:
 
     def _on_update(self, update: Update) -> None:
         """Format a reading and queue it for printing. Called in the session's thread."""
-        from hvgui.real_cluster.following.console_output import event_lines, first_lines, reading_for_programs
-
         follower = self._session.follower
         status = self._session.following
         first = () if self._has_begun else tuple(first_lines(update, follower, status))

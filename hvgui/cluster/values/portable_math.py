@@ -8,8 +8,9 @@ the last place of the true value.
 import math
 from typing import TYPE_CHECKING
 
+lazy import numpy as np
+
 if TYPE_CHECKING:  # The start page needs this module, and is painted before numpy is loaded.
-    import numpy as np
     from numpy.typing import NDArray
 
     _Values = NDArray[np.float64]
@@ -69,8 +70,6 @@ def expm1(x: float) -> float:
 
 def expm1_each(values: _Values) -> _Values:
     """Return `expm1` of each value."""
-    import numpy as np  # noqa: PLC0415
-
     x = np.maximum(values, _SATURATED)
     doublings = np.rint(x / _LN2)
     rest: _Values = x - doublings * _LN2_HIGH - doublings * _LN2_LOW

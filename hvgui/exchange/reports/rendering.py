@@ -5,6 +5,9 @@ from functools import cache
 from itertools import chain
 from typing import TYPE_CHECKING
 
+lazy import jinja2
+lazy from markupsafe import Markup, escape
+
 from hvgui.cluster.labels import label
 from hvgui.cluster.values.units import format_clock, format_seconds, one_line
 from hvgui.shipped import shipped_file
@@ -31,8 +34,6 @@ def template_source(name: str) -> str:
 
 @cache
 def _environment() -> Environment:
-    import jinja2  # noqa: PLC0415  most runs write no report, and shouldn't wait for this import
-
     environment = jinja2.Environment(
         loader=jinja2.FunctionLoader(template_source),
         autoescape=True,
@@ -52,8 +53,6 @@ def _table_rows(rows: Sequence[Sequence[str]]) -> Iterator[str]:
     Escaping each cell separately is many times slower. So the cells are joined with tabs and line breaks, which
     printable text can't contain, and these separators become tags after escaping.
     """
-    from markupsafe import Markup, escape  # noqa: PLC0415  loaded together with Jinja2
-
     for start in range(0, len(rows), _ROWS_PER_PIECE):
         batch = rows[start : start + _ROWS_PER_PIECE]
         if not "".join(chain.from_iterable(batch)).isprintable():

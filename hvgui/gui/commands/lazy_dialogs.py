@@ -1,10 +1,9 @@
-"""Opens dialogs by name, so that their modules are imported only when they are needed, and builds them in steps."""
+"""Opens dialogs, whose modules are imported only when they are needed, and builds them in steps."""
 
-import importlib
 import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from enum import Enum, auto
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 from weakref import WeakSet
 
 import msgspec
@@ -43,36 +42,25 @@ class OpenMode(Enum):
     """Modeless, with a single instance: an open dialog is brought to the front."""
 
 
-def import_named(name: str) -> Any:
-    """Return the class or function for `"module:name"`. The module path is relative to `hvgui.gui`."""
-    module, _, member = name.partition(":")
-    return getattr(importlib.import_module(f"hvgui.gui.{module}"), member)
-
-
 class DialogOpener(msgspec.Struct, frozen=True):
     """The `run` function of a command that opens a dialog for the selected objects. See `opens`."""
 
-    dialog: str
+    dialog: Callable[[], Callable[..., Any]]
     subjects: tuple[SubjectOf, ...]
     place: OpenMode
-
-    @property
-    def module(self) -> str:
-        """The full name of the dialog's module."""
-        return f"hvgui.gui.{self.dialog.partition(':')[0]}"
 
     def __call__(self, context: CommandContext) -> None:
         finish_assemblies()
         existing = None
         if self.place is OpenMode.ONCE:
-            existing = context.parent.findChild(import_named(self.dialog))
+            existing = context.parent.findChild(cast("type[QDialog]", self.dialog()))
         open_in_steps(context, existing or self._create(context), self.place)
 
     def _create(self, context: CommandContext) -> Any:
         arguments = [subject(context) for subject in self.subjects]
         if any(argument is None for argument in arguments):
             return None
-        return import_named(self.dialog)(*arguments, context)
+        return self.dialog()(*arguments, context)
 
 
 def built(source: Any) -> Any:
@@ -227,23 +215,14 @@ def is_assembling() -> bool:
     return bool(_UNFINISHED)
 
 
-def opens(dialog: str, *subjects: SubjectOf, place: OpenMode = OpenMode.OVER) -> DialogOpener:
-    """Return a `run` function that opens a dialog: `opens("features.vms.rename_question:rename_vm", ...)`."""
+def opens(
+    dialog: Callable[[], Callable[..., Any]], *subjects: SubjectOf, place: OpenMode = OpenMode.OVER
+) -> DialogOpener:
+    """Return a `run` function that opens a dialog: `opens(lambda: rename_vm, ...)`.
+
+    The lambda keeps the import of the dialog lazy.
+    """
     return DialogOpener(dialog, subjects, place)
-
-
-class LazyCall(msgspec.Struct, frozen=True):
-    """The `run` or `choices` function of a command that is imported when it is first called. See `calls`."""
-
-    function: str
-
-    def __call__(self, context: CommandContext) -> Any:
-        return import_named(self.function)(context)
-
-
-def calls(function: str) -> LazyCall:
-    """Return a `run` function that calls one by name: `calls("features.balancing.balance.dialog:open_balance")`."""
-    return LazyCall(function)
 
 
 def the_vm(context: CommandContext) -> VmId | None:

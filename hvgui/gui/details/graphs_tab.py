@@ -13,6 +13,7 @@ from hvgui.gui.model.scheduling.deferred_call import DeferredCall, PreloadedCall
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, discard, vbox
+lazy from hvgui.gui.graphs.pages import metric_panels, node_memory
 
 
 class GraphTopic(enum.Enum):
@@ -78,9 +79,6 @@ class GraphsTab(QWidget):
             self._scroll.setWidget(self._panel)
 
     def _new_panel(self, ref: Ref) -> QWidget:
-        # These take 300 ms, which the first paint must not wait for.
-        from hvgui.gui.graphs.pages import metric_panels, node_memory  # noqa: PLC0415
-
         bridge = self._bridge
         if self._topic is GraphTopic.MEMORY:
             return node_memory.HostMemoryPanel(bridge, ref.node)

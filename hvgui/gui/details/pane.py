@@ -9,7 +9,6 @@ from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.gui.cards.panels import PageBackground
-from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.details.object_tabs import tabs_of
@@ -26,7 +25,7 @@ from hvgui.gui.model.objects import (
     existing_refs,
     machine_of,
 )
-from hvgui.gui.model.scheduling.stepwise_import import importing, importing_in_parts
+from hvgui.gui.model.scheduling.stepwise_import import importing
 from hvgui.gui.style.seen import is_seen
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
@@ -41,25 +40,26 @@ from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import discard, push_button, vbox, with_name
 from hvgui.gui.widgets.error_overlay import ErrorOverlay, is_part_of
+lazy from hvgui.gui.details.summary_tab import SummaryTab
+lazy from hvgui.gui.details.vm.page import VmPage
+lazy from hvgui.gui.features.balancing.automatic.page import AutomaticBalancingPage
+lazy from hvgui.gui.features.history.all_events import AllEventsPage
+lazy from hvgui.gui.features.history.incidents.page import WhatHappenedPage
+lazy from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
+lazy from hvgui.gui.features.network.map_tab import NetworkMapTab
+lazy from hvgui.gui.features.network.switch_learning.tab import SwitchTab
+lazy from hvgui.gui.features.overview.tab import OverviewTab
+lazy from hvgui.gui.features.storage.pool.tab import PoolTab
+lazy from hvgui.gui.features.storage.volume.tab import VolumeTab
+lazy from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog
+lazy from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 
 if TYPE_CHECKING:
     from hvgui.gui.cards.painted_chart import PaintedChart
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.details.object_tabs import ObjectTabs
     from hvgui.gui.details.status_line import StatusLine
-    from hvgui.gui.details.summary_tab import SummaryTab
-    from hvgui.gui.details.vm.page import VmPage
-    from hvgui.gui.features.balancing.automatic.page import AutomaticBalancingPage
-    from hvgui.gui.features.history.all_events import AllEventsPage
-    from hvgui.gui.features.history.incidents.page import WhatHappenedPage
-    from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
-    from hvgui.gui.features.network.map_tab import NetworkMapTab
-    from hvgui.gui.features.network.switch_learning.tab import SwitchTab
     from hvgui.gui.features.overview.status_items import StatusItem
-    from hvgui.gui.features.overview.tab import OverviewTab
-    from hvgui.gui.features.storage.pool.tab import PoolTab
-    from hvgui.gui.features.storage.volume.tab import VolumeTab
-    from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 
 _WITH_OWN_EVENTS = (Kind.VM, Kind.NODE, Kind.VOLUME)
 _LINE_EDGE = 16
@@ -85,8 +85,6 @@ class DetailsPane(QWidget):
     """Emitted with a table of objects when it's first needed."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
-        from hvgui.gui.features.overview.tab import OverviewTab  # noqa: PLC0415  brings numpy along
-
         super().__init__(parent)
         self.setObjectName("details")
         self._context = context
@@ -329,14 +327,13 @@ class DetailsPane(QWidget):
 
     def building_vm_tabs(self) -> Iterator[None]:
         """Build one tab of a VM's page per step. All together would hold the window at the first click on a VM."""
-        yield from importing("hvgui.gui.details.summary_tab", "hvgui.gui.details.properties", "hvgui.gui.details.tiles")
-        yield from importing_in_parts("hvgui.gui.details.vm.page")
+        yield from importing(lambda: (SummaryTab, VmPage))
         self.vm_page.ensurePolished()
         yield
         vm_table, _ = tabs_of(self._cluster_view.cluster, Kind.SERVICES).tables[0]
         self._hide_unless_listed(self._table(vm_table))  # A node has it too.
         yield
-        yield from importing_in_parts("hvgui.gui.features.vms.checkpoints.tab")
+        yield from importing(lambda: SnapshotsTab)
         for build in (self._snapshots_tab, self._disks_tab):
             self._hide_unless_listed(build())
             yield
@@ -486,36 +483,26 @@ class DetailsPane(QWidget):
         return self._graphs[topic]
 
     def _new_summary_tab(self, parent: QWidget) -> SummaryTab:
-        from hvgui.gui.details.summary_tab import SummaryTab  # noqa: PLC0415  a lab opens on its overview
-
         tab = SummaryTab(parent)
         tab.source_chosen.connect(self._context.window.correct_input)
         return tab
 
     def _new_vm_page(self, parent: QWidget) -> VmPage:
-        from hvgui.gui.details.vm.page import VmPage  # noqa: PLC0415  a lab opens on its overview
-
         page = VmPage(self._context, self._cluster_view, parent)
         page.finding_wanted.connect(self.show_finding)
         page.opened.connect(self.opened)
         return page
 
     def _new_balancing_page(self, parent: QWidget) -> AutomaticBalancingPage:
-        from hvgui.gui.features.balancing.automatic.page import AutomaticBalancingPage  # noqa: PLC0415  not before it is wanted
-
         return AutomaticBalancingPage(self._context, parent)
 
     def _new_happened_page(self, parent: QWidget) -> WhatHappenedPage:
-        from hvgui.gui.features.history.incidents.page import WhatHappenedPage  # noqa: PLC0415  not before it is wanted
-
         page = WhatHappenedPage(self._context, self._cluster_view, parent)
         page.detail.chart.opened.connect(self.opened)
         page.detail.time_wanted.connect(self.time_wanted)
         return page
 
     def _new_events_page(self, parent: QWidget) -> AllEventsPage:
-        from hvgui.gui.features.history.all_events import AllEventsPage  # noqa: PLC0415  not before it is wanted
-
         page = AllEventsPage(self._cluster_view, self._event_model, parent)
         page.area.pane.opened.connect(self.opened)
         self._connect_windows_events(page.windows_events)
@@ -523,8 +510,6 @@ class DetailsPane(QWidget):
         return page
 
     def _new_own_events(self, parent: QWidget) -> WindowsEventList:
-        from hvgui.gui.features.history.incidents.windows_events import WindowsEventList  # noqa: PLC0415  the same
-
         events = WindowsEventList(self._cluster_view, parent)
         events.show_ref(self._ref)
         self._connect_windows_events(events)
@@ -536,26 +521,20 @@ class DetailsPane(QWidget):
 
     def _snapshots_tab(self) -> SnapshotsTab:
         if self._snapshots is None:
-            from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab  # noqa: PLC0415  not before it is wanted
-
             self._snapshots = SnapshotsTab(self._cluster_view, self._tab_parent)
             self._snapshots.wanted.connect(self._open_snapshot_dialog)
         return self._snapshots
 
     def _open_snapshot_dialog(self, arguments: tuple[object, ...]) -> None:
-        import_named("features.vms.checkpoints.dialogs:open_snapshot_dialog")(*arguments, self._context)
+        open_snapshot_dialog(*arguments, self._context)
 
     def _map_tab(self) -> NetworkMapTab:
         if self._map is None:
-            from hvgui.gui.features.network.map_tab import NetworkMapTab  # noqa: PLC0415  not before it is wanted
-
             self._map = NetworkMapTab(self._cluster_view, self._tab_parent)
             self._forward_selection(self._map)
         return self._map
 
     def _new_switch_tab(self, parent: QWidget) -> SwitchTab:
-        from hvgui.gui.features.network.switch_learning.tab import SwitchTab  # noqa: PLC0415  not before it is wanted
-
         tab = SwitchTab(self._context, self._cluster_view, parent)
         self._forward_selection(tab.picture)
         return tab
@@ -568,8 +547,6 @@ class DetailsPane(QWidget):
 
     def _pool_tab(self) -> PoolTab:
         if self.pool is None:
-            from hvgui.gui.features.storage.pool.tab import PoolTab  # noqa: PLC0415  most labs have no pool
-
             self.pool = PoolTab(self._cluster_view, self)
             self.pool.cards.chosen.connect(self.chosen)
             self.pool.cards.opened.connect(self._open_card)
@@ -578,8 +555,6 @@ class DetailsPane(QWidget):
 
     def _volume_tab(self) -> VolumeTab:
         if self.volume is None:
-            from hvgui.gui.features.storage.volume.tab import VolumeTab  # noqa: PLC0415  not before it is wanted
-
             self.volume = VolumeTab(self._cluster_view, self._tab_parent)
             self._forward_selection(self.volume)
             self.volume.graphs.clicked.connect(self._open_graphs)

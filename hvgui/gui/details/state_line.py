@@ -42,6 +42,7 @@ from hvgui.gui.model.objects import Kind, Ref, local_drive_at, machine_of, node_
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr, vm_count_text
 from hvgui.gui.widgets.linked_line import ObjectLink
+lazy from hvgui.gui.features.history.incidents.entries import news_line
 
 
 class StateLine(NamedTuple):
@@ -62,8 +63,6 @@ def state_line(cluster_view: ClusterView, ref: Ref) -> StateLine:
 
 
 def _events(cluster_view: ClusterView, _ref: Ref) -> StateLine:
-    from hvgui.gui.features.history.incidents.entries import news_line  # noqa: PLC0415  a lab opens without it
-
     return StateLine(news_line(cluster_view))
 
 

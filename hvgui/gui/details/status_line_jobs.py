@@ -12,6 +12,7 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.commands import load_memory_job
 from hvgui.gui.jobs.listing.open_jobs import Owner, open_jobs_of
+lazy from hvgui.gui.jobs.answers.sent_answer import sent_answer
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.brief import Brief
@@ -74,8 +75,6 @@ class StatusLineJobs(QObject):
 
     def read_answer(self, job: Job[Any], view: ClusterView) -> Brief:
         """Return a job's answer."""
-        from hvgui.gui.jobs.answers.sent_answer import sent_answer  # noqa: PLC0415  the first paint doesn't wait for it
-
         self.note_read(job)
         if job not in self._followed or not job.phase.is_active:
             return sent_answer(job, view)

@@ -22,10 +22,11 @@ from hvgui.gui.style.theme import set_tone, text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, grid_layout, hbox, selectable, spring, vbox, with_name
 from hvgui.gui.widgets.source_tag import SourceTag
+lazy from hvgui.gui.details.properties import properties
+lazy from hvgui.gui.details.tiles import TileRow, tiles, trends
 
 if TYPE_CHECKING:
     from hvgui.gui.details.properties import Section
-    from hvgui.gui.details.tiles import TileRow
 
 _TWO_COLUMNS_WIDTH = 780
 """Minimum width for showing cards side by side."""
@@ -60,9 +61,6 @@ class SummaryTab(QScrollArea):
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update all values."""
-        # A lab opens on its overview, and doesn't wait for this.
-        from hvgui.gui.details.properties import properties  # noqa: PLC0415
-
         sections = self._sections = properties(cluster_view, ref)
         is_other_kind = ref.kind is not self._kind
         self._kind = ref.kind
@@ -96,8 +94,6 @@ class SummaryTab(QScrollArea):
 
     def show_tiles(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update only the figures at the top, with their small graphs."""
-        from hvgui.gui.details.tiles import tiles, trends  # noqa: PLC0415  a lab opens on its overview
-
         if self._tiles is not None:
             values = tiles(cluster_view, ref)
             self._tiles.setVisible(bool(values))
@@ -117,8 +113,6 @@ class SummaryTab(QScrollArea):
         Widgets are created in their final parents, because Qt styles them again after a move.
         """
         if self._tiles is None:
-            from hvgui.gui.details.tiles import TileRow  # noqa: PLC0415
-
             self._tiles = TileRow(self._content)
             self._column.insertWidget(0, self._tiles)
         if self._cards is not None:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QFrame, QWidget
+lazy import numpy as np
 
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
@@ -48,6 +49,7 @@ from hvgui.gui.tables.network_columns import latency_text
 from hvgui.gui.tables.node_columns import is_measured, memory_used_bytes, node_cpu
 from hvgui.gui.tables.table_model import sampled
 from hvgui.gui.widgets.controls import Label, hbox, vbox
+lazy from hvgui.gui.measurements.history import history_of
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
@@ -322,9 +324,6 @@ class TileRow(QWidget):
 
 def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
     """Return the last minute of an object's values, by the names that its tiles use."""
-    # This imports numpy, which the first paint must not wait for.
-    from hvgui.gui.measurements.history import history_of  # noqa: PLC0415
-
     history = history_of(bridge)
     since = history.now_seconds - _TREND_SECONDS
     if ref.kind is Kind.NODE:
@@ -339,8 +338,6 @@ def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
 
 def _last_minute(times: Series, values: Series) -> list[float]:
     """Return a value for each second of the last minute. At a high speed, samples are much further apart."""
-    import numpy as np  # noqa: PLC0415  as above
-
     times = times[~np.isnan(values)]
     values = values[~np.isnan(values)]
     if not len(times):

@@ -9,6 +9,7 @@ import numpy as np
 from PySide6.QtCore import QLineF, QRectF, QSizeF, Qt
 from PySide6.QtGui import QBrush, QColor, QTransform
 from PySide6.QtWidgets import QGraphicsPathItem, QGraphicsSimpleTextItem, QWidget
+lazy import pyqtgraph
 
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
@@ -28,7 +29,6 @@ from hvgui.gui.graphs.plotting.plot import (
     ShadedBand,
     as_steps,
     cosmetic_pen,
-    pyqtgraph,
     value_at,
 )
 from hvgui.gui.graphs.plotting.plot_label import PlotLabel
@@ -690,7 +690,7 @@ def _foot_seconds(edge: Line) -> float:
 
 def _area_between(first: Line, second: Line) -> Any:
     """Return the path that goes along one line and back along the other."""
-    return pyqtgraph().arrayToQPath(np.append(first[0], second[0][::-1]), np.append(first[1], second[1][::-1]))
+    return pyqtgraph.arrayToQPath(np.append(first[0], second[0][::-1]), np.append(first[1], second[1][::-1]))
 
 
 def with_mark_in_legend(curves: Sequence[Curve]) -> list[Curve]:

@@ -1,7 +1,8 @@
 """The entry that declares a kind of job. Each stands beside its command, in the `JOB_KINDS` of a feature.
 
-Menus, Tasks and the status line read the entries long before any job is needed, so an entry imports its job, its
-dialog and its words inside small functions. The shell collects the entries, and hands them to each lab's `OpenJobs`.
+Menus, Tasks and the status line read the entries long before any job is needed, so an entry names its job, its
+dialog and its words in lambdas, as `lazy` imports. The shell collects the entries, and hands them to each
+lab's `OpenJobs`.
 """
 
 from collections.abc import Callable

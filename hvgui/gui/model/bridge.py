@@ -33,6 +33,8 @@ from hvgui.lab.messages.frames import SAMPLES_A_FRAME, CommandMark, Frame, Openi
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import RequestInLab
+lazy from hvgui.real_cluster.steps.confirmation.allowed import split_into_steps, why_not_together
+lazy from hvgui.real_cluster.steps.outcome.step_list import unended_steps
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.events import Event
@@ -263,8 +265,6 @@ class Bridge(QObject):
 
     def why_not_sent(self, requests: tuple[Request, ...]) -> str:
         """Return why one confirmation can't carry out these requests on the followed cluster, or an empty text."""
-        from hvgui.real_cluster.steps.confirmation.allowed import split_into_steps, why_not_together  # noqa: PLC0415  not for labs
-
         # A dialog asks for each of its buttons, and a series has many steps to check.
         if self._last_checked[:2] != (self.revision, requests):
             self._last_checked = (self.revision, requests, why_not_together(requests, self.cluster))
@@ -277,8 +277,6 @@ class Bridge(QObject):
         """Return the steps that are open, or that another one is about to follow."""
         if not self.steps:
             return []
-        from hvgui.real_cluster.steps.outcome.step_list import unended_steps  # noqa: PLC0415  not for labs
-
         return unended_steps(self.steps)
 
     def sequence_of(self, step: ExecutedStep) -> SequenceStatus | None:

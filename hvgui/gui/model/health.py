@@ -20,11 +20,13 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.question_thread import MAX_VMS_ON_THREAD, GiveWay, ask_on_thread
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
+lazy from hvgui.lab.health.check import first_look
+lazy from hvgui.real_cluster.following.new_marks import NewMarks
+lazy from hvgui.real_cluster.following.session import FollowedSession
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.real_cluster.following.new_marks import NewMarks
 
 _SOON_MS = 100
 _AFTER_CHANGE_MS = 1_500
@@ -181,10 +183,6 @@ class HealthMonitor(QObject):
         status = bridge.following
         if status is None or status.is_replay or bridge.is_in_past:
             return
-        # These are only loaded for a followed cluster.
-        from hvgui.real_cluster.following.new_marks import NewMarks  # noqa: PLC0415
-        from hvgui.real_cluster.following.session import FollowedSession  # noqa: PLC0415
-
         if isinstance(bridge.session, FollowedSession):
             self._new_marks = self._new_marks or NewMarks(status.recording)
             now_ms = bridge.session.present.window_clock.in_ms(bridge.time_ns)
@@ -225,8 +223,6 @@ class HealthMonitor(QObject):
 
 
 def _look_at(cluster: Cluster, time_ns: int, _give_way: GiveWay) -> HealthReport:
-    from hvgui.lab.health.check import first_look  # noqa: PLC0415  brings numpy along
-
     return first_look(cluster, time_ns)
 
 

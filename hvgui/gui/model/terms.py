@@ -10,6 +10,8 @@ from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.style.translate import tr, use_texts
 from hvgui.lab.messages.local_time import LocalTime
+lazy from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS
+lazy from hvgui.gui.model.host_texts import with_host_texts
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -24,12 +26,8 @@ def use_terms_for(bridge: Bridge | None) -> None:
     _Shown.followed = None if bridge is None or bridge.following is None else bridge
     texts: dict[str, str] = {}
     if _Shown.followed is not None:
-        from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS  # noqa: PLC0415  a lab doesn't need them
-
         texts = FOLLOWED_TEXTS
     if bridge is not None and bridge.cluster.is_standalone:
-        from hvgui.gui.model.host_texts import with_host_texts  # noqa: PLC0415  a cluster doesn't need them
-
         texts = with_host_texts(texts)
     use_texts(texts)
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from functools import partial
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -24,13 +25,45 @@ from hvgui.gui.features.storage.commands import why_no_san
 from hvgui.gui.features.storage.pool.commands import why_no_pool
 from hvgui.gui.model.objects import Kind, Ref, san_ref
 from hvgui.gui.style.translate import tr
+lazy from hvgui.gui.settings.cluster_pages.balancing_page import BalancingPage
+lazy from hvgui.gui.settings.cluster_pages.migration_page import MigrationSettingsPage
+lazy from hvgui.gui.settings.cluster_pages.quorum_pages import HeartbeatsPage, QuorumPage
+lazy from hvgui.gui.settings.cluster_pages.resiliency_pages import ComputeResiliencyPage, PreferredSitePage
+lazy from hvgui.gui.settings.cluster_pages.rule_pages import AffinityRulesPage, AntiAffinityPage, StartOrderPage
+lazy from hvgui.gui.settings.network_pages import LinksPage, NetworkRolePage, SwitchPage
+lazy from hvgui.gui.settings.node_pages.hardware_pages import GpusPage, NodeMemoryPage
+lazy from hvgui.gui.settings.node_pages.load_page import NodeLoadPage
+lazy from hvgui.gui.settings.node_pages.misconfiguration_page import MisconfigurationPage
+lazy from hvgui.gui.settings.node_pages.place_pages import SiteAndRackPage, VotePage
+lazy from hvgui.gui.settings.node_pages.processors_page import NodeProcessorsPage
+lazy from hvgui.gui.settings.page import SettingsPage
+lazy from hvgui.gui.settings.storage_pages import (
+    FileSystemPage,
+    LunPage,
+    RepairSpeedPage,
+    SanPage,
+    StoragePathsPage,
+    VolumeAccessPage,
+)
+lazy from hvgui.gui.settings.vm_pages.boot_pages import BootOrderPage, DvdPage
+lazy from hvgui.gui.settings.vm_pages.checkpoints_page import SnapshotsPage
+lazy from hvgui.gui.settings.vm_pages.devices_page import DevicesPage
+lazy from hvgui.gui.settings.vm_pages.disks_page import AttachedDisksPage
+lazy from hvgui.gui.settings.vm_pages.failover_page import FailoverPage
+lazy from hvgui.gui.settings.vm_pages.load_page import LoadPage
+lazy from hvgui.gui.settings.vm_pages.management_pages import AutomaticPage, ClientsPage, IntegrationPage, NamePage
+lazy from hvgui.gui.settings.vm_pages.memory_page import MemoryPage
+lazy from hvgui.gui.settings.vm_pages.network_page import AdaptersPage
+lazy from hvgui.gui.settings.vm_pages.processor_page import ProcessorPage
+lazy from hvgui.gui.settings.vm_pages.resiliency_page import VmResiliencyPage
+lazy from hvgui.gui.settings.vm_pages.tags_page import TagsPage
 
 
 class ListedPage(CommandPage, frozen=True, kw_only=True):
     """A row of the Settings window. Its page is imported when the window opens, and built when it's selected."""
 
-    page_class: str
-    """`module:name`, below this package."""
+    page_class: Callable[[], type[SettingsPage[Any]]]
+    """A lambda, which keeps the import of the page lazy."""
     icon: str
     group: str = ""
     """The heading that begins above it."""
@@ -48,7 +81,7 @@ _AFFINITY_RULES = ListedPage(
     "Affinity rules",
     ("keep together", "keep apart"),
     lambda release: release.features.affinity_rules,
-    page_class="cluster_pages.rule_pages:AffinityRulesPage",
+    page_class=lambda: AffinityRulesPage,
     needs_cluster=True,
     icon="arrows-split-2",
 )
@@ -57,7 +90,7 @@ _START_ORDER = ListedPage(
     "Start order",
     ("Start order after failures", "group sets"),
     lambda release: release.features.group_sets,
-    page_class="cluster_pages.rule_pages:StartOrderPage",
+    page_class=lambda: StartOrderPage,
     needs_cluster=True,
     icon="stairs-down",
 )
@@ -65,7 +98,7 @@ _STORAGE_PATHS = ListedPage(
     "paths",
     "Storage paths",
     ("Storage path speed",),
-    page_class="storage_pages:StoragePathsPage",
+    page_class=lambda: StoragePathsPage,
     needs_cluster=True,
     icon="plug-connected",
     is_only_for_labs=True,
@@ -76,25 +109,25 @@ _VM_PAGES = (
         "processor",
         "Processor",
         ("Processors", "vCPU", "CPU", "processor compatibility", "EVC"),
-        page_class="vm_pages.processor_page:ProcessorPage",
+        page_class=lambda: ProcessorPage,
         icon="cpu",
         group="Hardware",
     ),
-    ListedPage("memory", "Memory", page_class="vm_pages.memory_page:MemoryPage", icon="gauge"),
+    ListedPage("memory", "Memory", page_class=lambda: MemoryPage, icon="gauge"),
     ListedPage(
         "disks",
         "Controllers and disks",
         ("Add SCSI controller", "Remove the last SCSI controller"),
-        page_class="vm_pages.disks_page:AttachedDisksPage",
+        page_class=lambda: AttachedDisksPage,
         icon=Kind.DISK.icon,
         is_for_several=False,
     ),
-    ListedPage("dvd", "DVD drive", ("ISO",), page_class="vm_pages.boot_pages:DvdPage", icon="disc"),
+    ListedPage("dvd", "DVD drive", ("ISO",), page_class=lambda: DvdPage, icon="disc"),
     ListedPage(
         "adapters",
         "Network adapters",
         ("VLAN",),
-        page_class="vm_pages.network_page:AdaptersPage",
+        page_class=lambda: AdaptersPage,
         icon=Kind.NETWORK.icon,
         is_for_several=False,
     ),
@@ -102,14 +135,14 @@ _VM_PAGES = (
         "devices",
         "Host devices",
         ("Assign a GPU", "Add a GPU partition"),
-        page_class="vm_pages.devices_page:DevicesPage",
+        page_class=lambda: DevicesPage,
         icon="cpu",
         needs=_has_devices,
     ),
     ListedPage(
         "start",
         "Boot order",
-        page_class="vm_pages.boot_pages:BootOrderPage",
+        page_class=lambda: BootOrderPage,
         icon="list-check",
         is_for_several=False,
     ),
@@ -117,7 +150,7 @@ _VM_PAGES = (
         "failover",
         "Failover",
         ("Properties", "priority", "preferred owners", "failback"),
-        page_class="vm_pages.failover_page:FailoverPage",
+        page_class=lambda: FailoverPage,
         needs_cluster=True,
         icon="heartbeat",
         group="Cluster",
@@ -125,7 +158,7 @@ _VM_PAGES = (
     ListedPage(
         "resiliency",
         "Resiliency",
-        page_class="vm_pages.resiliency_page:VmResiliencyPage",
+        page_class=lambda: VmResiliencyPage,
         needs_cluster=True,
         icon="hourglass",
         needs=lambda release: release.failures.isolates,
@@ -136,33 +169,31 @@ _VM_PAGES = (
         "name",
         "Name and notes",
         ("Convert to template", "Convert to virtual machine"),
-        page_class="vm_pages.management_pages:NamePage",
+        page_class=lambda: NamePage,
         icon="list-check",
         group="Management",
     ),
-    ListedPage("tags", "Tags", page_class="vm_pages.tags_page:TagsPage", icon="tag", is_only_for_labs=True),
+    ListedPage("tags", "Tags", page_class=lambda: TagsPage, icon="tag", is_only_for_labs=True),
     ListedPage(
         "integration",
         "Integration services",
         ("Install integration services", "integration components", "VMware Tools"),
-        page_class="vm_pages.management_pages:IntegrationPage",
+        page_class=lambda: IntegrationPage,
         icon="tool",
     ),
     ListedPage(
         "snapshots",
         "Snapshots",
         ("Snapshot type", "Checkpoint type"),
-        page_class="vm_pages.checkpoints_page:SnapshotsPage",
+        page_class=lambda: SnapshotsPage,
         icon="history",
     ),
-    ListedPage(
-        "automatic", "Automatic start and stop", page_class="vm_pages.management_pages:AutomaticPage", icon="power"
-    ),
+    ListedPage("automatic", "Automatic start and stop", page_class=lambda: AutomaticPage, icon="power"),
     ListedPage(
         "load",
         "Load",
         ("Change load",),
-        page_class="vm_pages.load_page:LoadPage",
+        page_class=lambda: LoadPage,
         icon="activity",
         group="Simulation",
         is_only_for_labs=True,
@@ -171,7 +202,7 @@ _VM_PAGES = (
         "clients",
         "Video stream and clients",
         ("Change clients",),
-        page_class="vm_pages.management_pages:ClientsPage",
+        page_class=lambda: ClientsPage,
         icon="video",
         is_only_for_labs=True,
     ),
@@ -181,7 +212,7 @@ _NODE_PAGES = (
         "memory",
         "Memory",
         ("Change memory", "Correct memory", "host reserve"),
-        page_class="node_pages.hardware_pages:NodeMemoryPage",
+        page_class=lambda: NodeMemoryPage,
         icon="gauge",
         group="Hardware",
     ),
@@ -189,16 +220,16 @@ _NODE_PAGES = (
         "processors",
         "Processors",
         ("Replace processors", "CPU", "Intel", "AMD"),
-        page_class="node_pages.processors_page:NodeProcessorsPage",
+        page_class=lambda: NodeProcessorsPage,
         icon="cpu",
         is_for_several=False,
     ),
-    ListedPage("gpus", "GPUs for VMs", page_class="node_pages.hardware_pages:GpusPage", icon="cpu", needs=_has_devices),
+    ListedPage("gpus", "GPUs for VMs", page_class=lambda: GpusPage, icon="cpu", needs=_has_devices),
     _STORAGE_PATHS,
     ListedPage(
         "site",
         "Site and rack",
-        page_class="node_pages.place_pages:SiteAndRackPage",
+        page_class=lambda: SiteAndRackPage,
         needs_cluster=True,
         icon=Kind.PLACE.icon,
         group="Cluster",
@@ -208,7 +239,7 @@ _NODE_PAGES = (
         "vote",
         "Quorum vote",
         ("Remove quorum vote", "Restore quorum vote"),
-        page_class="node_pages.place_pages:VotePage",
+        page_class=lambda: VotePage,
         needs_cluster=True,
         icon="scale",
         needs=lambda release: release.failures.dynamic_witness,
@@ -216,7 +247,7 @@ _NODE_PAGES = (
     ListedPage(
         "misconfiguration",
         "Misconfiguration",
-        page_class="node_pages.misconfiguration_page:MisconfigurationPage",
+        page_class=lambda: MisconfigurationPage,
         needs_cluster=True,
         icon="adjustments",
         words=tuple(MISCONFIGURATIONS.values()),
@@ -227,7 +258,7 @@ _NODE_PAGES = (
         "load",
         "Load",
         ("Increase load", "overload"),
-        page_class="node_pages.load_page:NodeLoadPage",
+        page_class=lambda: NodeLoadPage,
         icon="activity",
         is_for_several=False,
         is_only_for_labs=True,
@@ -238,7 +269,7 @@ _CLUSTER_PAGES = (
         "quorum",
         "Quorum",
         ("Configure Cluster Quorum Settings", "witness"),
-        page_class="cluster_pages.quorum_pages:QuorumPage",
+        page_class=lambda: QuorumPage,
         icon="scale",
         group="Failures",
     ),
@@ -246,14 +277,14 @@ _CLUSTER_PAGES = (
         "heartbeats",
         "Heartbeats",
         ("Heartbeat settings",),
-        page_class="cluster_pages.quorum_pages:HeartbeatsPage",
+        page_class=lambda: HeartbeatsPage,
         icon="heartbeat",
     ),
     ListedPage(
         "resiliency",
         "Compute resiliency",
         ("isolation",),
-        page_class="cluster_pages.resiliency_pages:ComputeResiliencyPage",
+        page_class=lambda: ComputeResiliencyPage,
         icon="hourglass",
         needs=lambda release: release.failures.isolates,
     ),
@@ -261,7 +292,7 @@ _CLUSTER_PAGES = (
     ListedPage(
         "site",
         "Preferred site",
-        page_class="cluster_pages.resiliency_pages:PreferredSitePage",
+        page_class=lambda: PreferredSitePage,
         icon=Kind.PLACE.icon,
         needs=lambda release: release.failures.preferred_site,
     ),
@@ -269,7 +300,7 @@ _CLUSTER_PAGES = (
         "balancing",
         "Automatic balancing",
         ("VM load balancing", "Settings of recommendations", "power optimization"),
-        page_class="cluster_pages.balancing_page:BalancingPage",
+        page_class=lambda: BalancingPage,
         icon="scale",
         group="Placement",
     ),
@@ -277,13 +308,11 @@ _CLUSTER_PAGES = (
         "migration",
         "Migration settings",
         ("transport",),
-        page_class="cluster_pages.migration_page:MigrationSettingsPage",
+        page_class=lambda: MigrationSettingsPage,
         icon="transfer",
         needs=lambda release: release.functional_level > 0,
     ),
-    ListedPage(
-        "anti-affinity", "Anti-affinity", page_class="cluster_pages.rule_pages:AntiAffinityPage", icon="arrows-split-2"
-    ),
+    ListedPage("anti-affinity", "Anti-affinity", page_class=lambda: AntiAffinityPage, icon="arrows-split-2"),
     _AFFINITY_RULES,
 )
 _VOLUME_PAGES = (
@@ -291,19 +320,17 @@ _VOLUME_PAGES = (
         "access",
         "Access",
         ("direct access",),
-        page_class="storage_pages:VolumeAccessPage",
+        page_class=lambda: VolumeAccessPage,
         icon=Kind.VOLUME.icon,
     ),
-    ListedPage(
-        "file-system", "File system", ("ReFS", "NTFS"), page_class="storage_pages:FileSystemPage", icon="folder"
-    ),
+    ListedPage("file-system", "File system", ("ReFS", "NTFS"), page_class=lambda: FileSystemPage, icon="folder"),
 )
 _LUN_PAGES = (
     ListedPage(
         "access",
         "Owner and masking",
         ("Present to", "LUN masking", "Move this disk to another node"),
-        page_class="storage_pages:LunPage",
+        page_class=lambda: LunPage,
         icon=Kind.LUN.icon,
     ),
 )
@@ -312,7 +339,7 @@ _SAN_PAGES = (
         "system",
         "Storage system",
         ("Set latency", "Connect over", "iSCSI", "Turn off persistent reservations", "Site and rack"),
-        page_class="storage_pages:SanPage",
+        page_class=lambda: SanPage,
         icon=Kind.SAN.icon,
     ),
     _STORAGE_PATHS,
@@ -322,7 +349,7 @@ _POOL_PAGES = (
         "repair",
         "Storage repair speed",
         ("repair speed", "resync"),
-        page_class="storage_pages:RepairSpeedPage",
+        page_class=lambda: RepairSpeedPage,
         icon="refresh",
     ),
 )
@@ -331,12 +358,12 @@ _NETWORK_PAGES = (
         "links",
         "Links",
         ("Set speed of all links", "Set latency", "Set address", "bandwidth"),
-        page_class="network_pages:LinksPage",
+        page_class=lambda: LinksPage,
         icon=Kind.LINK.icon,
     ),
-    ListedPage("role", "Role", page_class="network_pages:NetworkRolePage", icon=Kind.NETWORK.icon),
+    ListedPage("role", "Role", page_class=lambda: NetworkRolePage, icon=Kind.NETWORK.icon),
 )
-_SWITCH_PAGES = (ListedPage("switch", "Virtual switch", page_class="network_pages:SwitchPage", icon=Kind.SWITCH.icon),)
+_SWITCH_PAGES = (ListedPage("switch", "Virtual switch", page_class=lambda: SwitchPage, icon=Kind.SWITCH.icon),)
 
 PAGES_OF_KIND: dict[Kind, tuple[ListedPage, ...]] = {
     Kind.VM: _VM_PAGES,

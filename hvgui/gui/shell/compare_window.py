@@ -20,7 +20,7 @@ from hvgui.gui.measurements.history import last_migration
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.model.scheduling.slices import Slices
-from hvgui.gui.shell.menus.paged_commands import COMPARISONS
+from hvgui.gui.shell.menus.comparison_pages import COMPARISONS
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog

@@ -24,7 +24,6 @@ from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.scheduling.stepwise_import import importing
 from hvgui.gui.shell.notice_bar import NoticeBar
 from hvgui.gui.shell.opening_page import OpeningPage
-from hvgui.gui.shell.start_page import RECORD_MODULES
 from hvgui.gui.style.accessibility import KeepsFocus, keep_space
 from hvgui.gui.style.screen_fit import keep_uncovered, shrink_to_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
@@ -32,12 +31,12 @@ from hvgui.gui.style.theme import Theme, text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, Spacer, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.icon_widgets import IconButton
+lazy from hvgui.gui.shell.lab_controls import LabControls
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge
     from hvgui.gui.shell.banners import WindowBand
-    from hvgui.gui.shell.lab_controls import LabControls
     from hvgui.gui.shell.menus.command_registry import CommandRegistry
     from hvgui.gui.shell.panes.lab_panes import LabPanes
     from hvgui.gui.shell.suggestion_bar import SuggestionBar
@@ -61,25 +60,6 @@ _MENU_TITLES = (
     "&Help",
 )
 """Shown until the menus of `menu_layout` replace them."""
-_COMMAND_MODULES = (
-    "hvgui.requests.findings.faults",
-    "hvgui.requests.findings.volumes",
-    "hvgui.requests.findings.request_warnings",
-    "hvgui.gui.commands.command",
-    "hvgui.requests.migration.live_migration",
-    "hvgui.gui.features.failover.commands",
-    "hvgui.gui.features.nodes.commands",
-    "hvgui.gui.features.storage.commands",
-    "hvgui.gui.features.vms.commands",
-    "hvgui.gui.features.balancing.commands",
-    "hvgui.gui.features.migration.commands",
-    "hvgui.gui.features.health.commands",
-    "hvgui.gui.features.history.task_commands",
-    "hvgui.gui.shell.menus.window_commands",
-    "hvgui.gui.shell.menus.all_commands",
-    "hvgui.gui.shell.suggestion_bar",
-    "hvgui.gui.shell.lab_controls",
-)
 _INPUT_EVENTS = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)
 
 _FIND_WIDTH = 280
@@ -177,12 +157,10 @@ class MainWindow(KeepsFocus, QMainWindow):
         return super().eventFilter(watched, event)
 
     def _load(self) -> Iterator[None]:
-        yield from importing(*RECORD_MODULES, *_COMMAND_MODULES)
+        yield from importing(lambda: LabControls)
         self._create_controls()
 
     def _create_controls(self) -> LabControls:
-        from hvgui.gui.shell.lab_controls import LabControls  # noqa: PLC0415  not before the first paint
-
         bar = self.menuBar()
         self._loading.stop()
         self.removeEventFilter(self)

@@ -19,10 +19,10 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, discard, hbox, push_button, with_name
 from hvgui.gui.widgets.icon_widgets import IconButton
+lazy from hvgui.gui.features.history.timeline import TimelineStrip
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.calendar import Calendar
-    from hvgui.gui.features.history.timeline import TimelineStrip
     from hvgui.gui.model.undo import UndoController
     from hvgui.lab.messages.frames import Pace
 
@@ -154,9 +154,6 @@ class TimeRow(QWidget):
 
     def begin(self, past: UndoController) -> None:
         """Show the past of a lab."""
-        # This imports numpy, which the first paint must not wait for.
-        from hvgui.gui.features.history.timeline import TimelineStrip  # noqa: PLC0415
-
         self._past = past
         self.strip = TimelineStrip(past, self)
         self._row.insertWidget(self._row.count() - 1, self.strip, 1)

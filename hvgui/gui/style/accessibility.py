@@ -7,6 +7,7 @@ arrow keys move within it.
 import weakref
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, cast
+lazy import ctypes
 
 from PySide6 import QtGui, QtWidgets
 from PySide6.QtCore import QEvent, QModelIndex, QObject, QPersistentModelIndex, QRect, Qt
@@ -17,6 +18,7 @@ from shiboken6 import isValid
 from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
+lazy from hvgui.gui.style.reading_order import next_tab_stop
 
 if TYPE_CHECKING:
     # PySide builds a class when it is imported, and the first paint needs none of these.
@@ -69,8 +71,6 @@ class KeepsFocus(_Window):
         if focused is not None and not _is_usable(focused):
             self._focus_first_of(_containers_of(focused))
             return True
-        from hvgui.gui.style.reading_order import next_tab_stop  # noqa: PLC0415  not before the first paint
-
         stop = next_tab_stop(self, is_forward=is_forward)
         if stop is not None:
             stop.setFocus(Qt.FocusReason.TabFocusReason if is_forward else Qt.FocusReason.BacktabFocusReason)
@@ -236,8 +236,6 @@ def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:
 def _interface(_kind: str, widget: QObject) -> QAccessibleInterface | None:
     if not isinstance(widget, QWidget) or widget.property(_ROLE) is None:
         return None
-    import ctypes  # noqa: PLC0415  not before the first paint
-
     interface: QAccessibleInterface = QtWidgets.QAccessibleWidget(
         widget, QtGui.QAccessible.Role(widget.property(_ROLE))
     )

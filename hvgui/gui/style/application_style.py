@@ -31,6 +31,8 @@ from PySide6.QtWidgets import (
 from hvgui.gui.style.plain_text import draw_as_text
 from hvgui.gui.style.screen_fit import is_on_wayland, keep_on_screen, move_on_screen, shrink_to_screen
 from hvgui.gui.style.translate import tr
+lazy from hvgui.gui.style.number_format import why_unclear
+lazy from hvgui.gui.style.window_edge import give_edge
 
 _NUMBER_MARGIN = 6
 
@@ -62,8 +64,6 @@ class ApplicationStyle(QProxyStyle):
             # object for it. Keeping that one crashes PySide when the dialog is deleted.
             keep_on_screen(target)
             if isinstance(target, QDialog) and is_on_wayland():
-                from hvgui.gui.style.window_edge import give_edge  # noqa: PLC0415  the first paint doesn't need it
-
                 give_edge(target)
         super().polish(target)
 
@@ -167,8 +167,6 @@ class TypedNumber(QObject):
 
     def _show_hint(self) -> None:
         """Say below the field what to enter, if the number is unclear, too small or can't get another digit."""
-        from hvgui.gui.style.number_format import why_unclear  # noqa: PLC0415  not before the first paint
-
         field = self._field
         if isinstance(field, QSpinBox | QDoubleSpinBox):
             ends = (field.minimum(), field.maximum())

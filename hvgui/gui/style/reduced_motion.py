@@ -6,6 +6,7 @@ import shutil
 import sys
 from functools import cache
 from pathlib import Path
+lazy import subprocess
 
 from PySide6.QtCore import QSettings, QStandardPaths
 
@@ -46,8 +47,6 @@ def _output_of(program: str, *arguments: str) -> str:
     path = shutil.which(program)
     if path is None:
         return ""
-    import subprocess  # noqa: PLC0415  most systems open a lab without it
-
     try:
         process = subprocess.run([path, *arguments], capture_output=True, text=True, timeout=_MAX_SECONDS, check=False)  # noqa: S603  fixed arguments
     except OSError, subprocess.TimeoutExpired:

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QCoreApplication
 
+lazy from hvgui.cluster.releases.profiles import in_terms_of
+
 if TYPE_CHECKING:
     from hvgui.cluster.releases.profiles import Profile
 
@@ -22,8 +24,6 @@ class _Platform:
 
 def use_terms_of(profile: Profile) -> None:
     """Use the terms of a platform from now on: snapshots or checkpoints, for example."""
-    from hvgui.cluster.releases.profiles import in_terms_of  # noqa: PLC0415  not before the first paint
-
     _Platform.in_its_terms = partial(in_terms_of, profile)
 
 

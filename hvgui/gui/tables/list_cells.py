@@ -15,6 +15,7 @@ from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.tables.cells import Area, Cell, CellDelegate, Gauge, PaintedColumn, PaintedRow, ink
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.table_model import TableModel
+lazy from hvgui.gui.tables.trends import Trends
 
 if TYPE_CHECKING:
     from hvgui.gui.tables.trends import Run
@@ -43,8 +44,6 @@ class ListDelegate(CellDelegate):
     row_padding = 11
 
     def __init__(self, model: RecordTable, parent: QWidget) -> None:
-        from hvgui.gui.tables.trends import Trends  # noqa: PLC0415  brings numpy along
-
         super().__init__(model, parent)
         self._records = model
         self._trends = Trends(model.world.bridge)

@@ -6,7 +6,7 @@ A dialog that isn't a job or a page of Settings is one function that declares it
         speed = quantity("link speed", tr("Speed"), now, LINK_SPEED)
         return RequestQuestion(context, sentence, lambda: [SetLinkSpeed(..., speed.value)], field=speed, ...)
 
-With several fields, it returns a `RequestForm`. A command opens it by its name: `run=opens("module:function", ...)`.
+With several fields, it returns a `RequestForm`. A command opens it with `run=opens(lambda: link_speed, ...)`.
 `request_review` checks the requests after every change, and shows the result in the answer and the buttons.
 
 The fields are in `forms`. A window without requests is an `AnswerPage` in a `FormDialog`. Slow questions to the lab go

@@ -27,6 +27,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.theme import set_tone, tone_property
 from hvgui.gui.style.translate import tr
+lazy from hvgui.cluster.results.brief import sentences_of
 
 Margins = int | tuple[int, int, int, int]
 
@@ -359,8 +360,6 @@ class SentenceLabel(ElidedLabel):
     """How many sentences are never left out."""
 
     def shorten(self, text: str, width: int) -> str:
-        from hvgui.cluster.results.brief import sentences_of  # noqa: PLC0415  the first paint doesn't wait for it
-
         sentences = list(sentences_of(text))
         while len(sentences) > self.leading_count and super().shorten(text, width) != text:
             sentences.pop()

@@ -7,6 +7,7 @@ from PySide6.QtWidgets import QPushButton, QWidget
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.console import for_console, is_block
 from hvgui.requests.core.request_in_lab import Copyable
+lazy from hvgui.exchange.runbook.clipboard_script import copied_requests, preview_of
 
 NO_COMMANDS = "There is no change to copy yet."
 _WITH_GUARDS = "Copies one block, which checks the cluster first and stops at the first error."
@@ -16,8 +17,6 @@ def copied_text(commands: Copyable) -> str:
     """Return what goes to the clipboard."""
     if isinstance(commands, str):
         return commands if is_block(commands) else for_console(commands)
-    from hvgui.exchange.runbook.clipboard_script import copied_requests  # noqa: PLC0415  it loads the guards of all requests
-
     return copied_requests(commands)
 
 
@@ -64,8 +63,6 @@ class CopyPowerShellButton(QPushButton):
     def _preview(self) -> str:
         if isinstance(self._commands, str):
             return tr(_WITH_GUARDS) if is_block(self._commands) else self.commands
-        from hvgui.exchange.runbook.clipboard_script import preview_of  # noqa: PLC0415  it loads the guards of all requests
-
         commands, has_more = preview_of(self._commands)
         if has_more:
             return f"{tr(_WITH_GUARDS)} {tr('Its commands begin with:')}\n{commands}"

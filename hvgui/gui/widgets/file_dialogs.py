@@ -20,6 +20,8 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.screen_fit import keep_on_screen
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
+lazy from hvgui.exchange.files.csv_files import write_csv
+lazy from hvgui.gui.widgets.question import QuestionDialog
 
 OnPath = Callable[[str], object]
 """Called with the path."""
@@ -139,8 +141,6 @@ def _accept_name(dialog: QFileDialog, on_path: OnPath, typed: str) -> None:
     if path == typed or not Path(path).exists():
         on_path(path)
         return
-    from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
-
     sentence = tr("{file} already exists. Do you want to replace it?", file=Path(path).name)
     title = dialog.windowTitle()
     question = QuestionDialog(dialog.parentWidget(), sentence, name="replace file", verb=tr("Replace"), title=title)
@@ -167,8 +167,6 @@ def save_at(path: Path | str, write: Write, show_message: ShowMessage) -> None:
 
 def write_records(fields: Fields, world: Any, records: Iterable[Any], privacy: Privacy, path: Path) -> None:
     """Write a CSV file with one row per record, at a path that the user has confirmed. Raises OSError."""
-    from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
-
     rows = ([field(world, record) for field in fields.values()] for record in records)
     write_csv(path, [tuple(fields), *rows], privacy, any_file)
 

@@ -14,6 +14,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import PacedProgress, ValidationPlan, report_path, write_report
+lazy from hvgui.lab.health.check import validate
+lazy from hvgui.lab.health.lab_caveat import lab_caveat
 
 
 @dataclass(frozen=True)
@@ -85,10 +87,6 @@ class ValidationWork(BackgroundWork):
 def _validated(
     cluster: Cluster, plan: ValidationPlan, lab: Path | None, progress: _ValidationProgress
 ) -> FinishedValidation:
-    # The window opens without Health.
-    from hvgui.lab.health.check import validate  # noqa: PLC0415
-    from hvgui.lab.health.lab_caveat import lab_caveat  # noqa: PLC0415
-
     report = validate(cluster, plan, progress)
     caveat = lab_caveat(cluster)
     privacy = privacy_of_cluster(cluster)

@@ -12,6 +12,10 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
+lazy from hvgui.exchange.files.replacing import KeptFileError
+lazy from hvgui.exchange.vhd.errors import StoppedError, VhdError
+lazy from hvgui.gui.model.question_thread import MAX_VMS_ON_THREAD
+lazy from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
     from hvgui.exchange.vhd.writing import Watch
@@ -39,8 +43,6 @@ class Channel:
     def raise_if_stopped(self) -> None:
         """Raise StoppedError if the work was canceled."""
         if self.is_stopped:
-            from hvgui.exchange.vhd.errors import StoppedError  # noqa: PLC0415  the start page needs this module
-
             raise StoppedError
 
 
@@ -168,8 +170,6 @@ def calculate_for[Data, T](
 
     A large lab is loaded in a process, because decoding it on a thread would hold the window.
     """
-    from hvgui.gui.model.question_thread import MAX_VMS_ON_THREAD  # noqa: PLC0415  the start page needs this module
-
     if len(bridge.cluster.vms) > MAX_VMS_ON_THREAD:
         return partial(bridge.session.wait_for_worker, work, data)
     return partial(work, data)
@@ -177,10 +177,6 @@ def calculate_for[Data, T](
 
 def error_sentence(error: BaseException) -> str:
     """Return an error as a sentence."""
-    from hvgui.exchange.files.replacing import KeptFileError  # noqa: PLC0415  the start page needs this module
-    from hvgui.exchange.vhd.errors import StoppedError, VhdError  # noqa: PLC0415
-    from hvgui.requests.core.problems import capitalized  # noqa: PLC0415
-
     if isinstance(error, StoppedError):
         return tr("Canceled. Nothing was changed.")
     if isinstance(error, KeptFileError):

@@ -8,6 +8,8 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.importing.ongoing_failure import NodeFate, fate_findings, nodes_of_unknown_fate, with_ongoing_failure
 from hvgui.lab.importing.post_import import finished, with_sorted_findings
+lazy from hvgui.lab.importing.earlier_inventory import with_parts_of_lab
+lazy from hvgui.lab.importing.recorded import read_recording
 
 
 def import_inventory(
@@ -19,13 +21,9 @@ def import_inventory(
     `since`: an earlier lab, which gives the parts that weren't read. `fate`: of isolated nodes that didn't answer.
     """
     if kind_of(path) is FileKind.RECORDING:
-        from hvgui.lab.importing.recorded import read_recording  # noqa: PLC0415  an inventory doesn't wait for it
-
         return finished(_with_fate(read_recording(path), fate))
     imported = read_inventory(path)
     if since is not None:
-        from hvgui.lab.importing.earlier_inventory import with_parts_of_lab  # noqa: PLC0415  nor for this
-
         imported = with_parts_of_lab(imported, path, since)
     if nodes_of_unknown_fate(imported.record):
         imported = _with_fate(imported, fate)

@@ -10,6 +10,7 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any, Protocol
+lazy from multiprocessing.sharedctypes import RawArray
 
 from hvgui.lab.messages.errors import RestoreCanceledError
 
@@ -31,8 +32,6 @@ class SharedProgress:
     """Memory that all processes share. Pass it to a process when it's started."""
 
     def __init__(self) -> None:
-        from multiprocessing.sharedctypes import RawArray  # noqa: PLC0415  a lab opens without processes
-
         self._fractions: _Cells = RawArray(ctypes.c_double, _PLACES)
         self._cancelled: _Cells = RawArray(ctypes.c_bool, _PLACES)
         self._news = RawArray(ctypes.c_char, _PLACES * _NEWS_BYTES)

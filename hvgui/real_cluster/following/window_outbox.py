@@ -8,6 +8,7 @@ from pathlib import Path
 from hvgui.exchange.delivery.addresses import AddressError
 from hvgui.exchange.delivery.message import Message
 from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+lazy from hvgui.exchange.delivery.recipients import recipients_of
 
 
 class WindowOutbox:
@@ -50,8 +51,6 @@ class WindowOutbox:
             self._outbox.close()
 
     def _open(self) -> None:
-        from hvgui.exchange.delivery.recipients import recipients_of  # noqa: PLC0415  it imports Apprise
-
         if self._outbox is not None:
             self._outbox.close()
             self._outbox = None

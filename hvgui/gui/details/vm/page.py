@@ -15,10 +15,10 @@ from hvgui.gui.model.scheduling.deferred_call import PreloadedCall
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, discard, enable_unless, hbox, vbox, with_name
+lazy from hvgui.gui.details.vm.history import VmHistory
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
-    from hvgui.gui.details.vm.history import VmHistory
     from hvgui.gui.model.cluster_view import ClusterView
 
 _GAP = 10
@@ -82,8 +82,6 @@ class VmPage(ScrollArea):
     def _build_history(self) -> None:
         if self.history is not None or not self.isVisible() or self._ref.kind is not Kind.VM:
             return
-        from hvgui.gui.details.vm.history import VmHistory  # noqa: PLC0415  see `history`
-
         self.history = VmHistory(self._view, self.hardware.parentWidget() or self)
         self.history.refreshed.connect(self._show_figures)
         self.history.strip.opened.connect(self.opened)

@@ -7,6 +7,10 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.style.translate import tr
+lazy from hvgui.gui.features.analysis.health_report_dialog import health_report_dialog
+lazy from hvgui.gui.model.labels.validation import view_report
+lazy from hvgui.gui.widgets.runbook_dialog import runbook_dialog
+lazy from hvgui.lab.validation.running import last_report
 
 RUNBOOK_COMMANDS = (
     Command(
@@ -14,7 +18,7 @@ RUNBOOK_COMMANDS = (
         "Save runbook...",
         FILE_MENU,
         icon="terminal-2",
-        run=opens("widgets.runbook_dialog:runbook_dialog"),
+        run=opens(lambda: runbook_dialog),
         reason=no_lab,
         explanation="Saves your actions in this lab as a PowerShell script for the real cluster, with a report.",
         followed=False,
@@ -23,8 +27,6 @@ RUNBOOK_COMMANDS = (
 
 
 def _report(context: CommandContext) -> Path | None:
-    from hvgui.lab.validation.running import last_report
-
     if context.bridge is not None:
         return last_report(context.bridge.session.path)
     return None
@@ -39,8 +41,6 @@ def _no_report(context: CommandContext) -> str:
 
 
 def _view_report(context: CommandContext) -> None:
-    from hvgui.gui.model.labels.validation import view_report
-
     path = _report(context)
     wrong = view_report(path) if path is not None else ""
     if wrong:
@@ -63,7 +63,7 @@ REPORT_COMMANDS = (
         "Health report...",
         CLUSTER_MENU,
         icon="file-plus",
-        run=opens("features.analysis.health_report_dialog:health_report_dialog"),
+        run=opens(lambda: health_report_dialog),
         reason=no_lab,
         changes=False,
         explanation="Saves the findings, their fixes and what has changed as one page to print or pass on.",

@@ -1,30 +1,27 @@
 """The command Balance."""
 
-from typing import TYPE_CHECKING
-
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import Steps, calls
 from hvgui.gui.commands.request_commands import no_lab
-from hvgui.gui.jobs.kind import JobKind, SentWords
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Kind, Ref
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.balancing.balance.job import BalanceJob
+lazy from hvgui.gui.features.balancing.balance.answer import balance_answer
+lazy from hvgui.gui.features.balancing.balance.dialog import dialog_of_job as build_balance_dialog
+lazy from hvgui.gui.features.balancing.balance.dialog import open_balance
+lazy from hvgui.gui.features.balancing.balance.job import BalanceJob
 
 _AUTOMATIC = CommandPage(
     "automatic",
     "Balancing",
     ("Loads and recommendations", "System Center", "Show recommendations", "Implement or dismiss recommendation"),
 )
-_OPEN_PLAN = calls("features.balancing.balance.dialog:open_balance")
 
 
 def _balance(context: CommandContext) -> None:
     if context.page == _AUTOMATIC.id:
         context.window.show_tab(Ref(Kind.NODES), "balancing")
     else:
-        _OPEN_PLAN(context)
+        open_balance(context)
 
 
 COMMANDS = (
@@ -43,22 +40,11 @@ COMMANDS = (
 )
 
 
-def _load_balance_job() -> type[BalanceJob]:
-    from hvgui.gui.features.balancing.balance.job import BalanceJob
-
-    return BalanceJob
-
-
-def _load_balance_words() -> SentWords[BalanceJob]:
-    from hvgui.gui.features.balancing.balance.answer import balance_answer
-
-    return balance_answer
-
-
-def _build_balance_dialog(job: BalanceJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.balancing.balance.dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-JOB_KINDS = (JobKind("BalanceJob", _load_balance_job, _build_balance_dialog, _load_balance_words),)
+JOB_KINDS = (
+    JobKind(
+        "BalanceJob",
+        lambda: BalanceJob,
+        lambda job, context: build_balance_dialog(job, context),
+        lambda: balance_answer,
+    ),
+)

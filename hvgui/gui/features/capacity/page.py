@@ -32,6 +32,7 @@ from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.message_banner import STEADY_LINES, MessageBanner
 from hvgui.lab.capacity.report import TOO_LITTLE_HISTORY
 from hvgui.lab.messages.errors import REHEARSAL_CANCELED
+lazy from hvgui.exchange.reports.capacity_report import capacity_html
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -174,8 +175,6 @@ class CapacityPage(QWidget):
         self._context.window.run_command("file.readings")
 
     def _ask_file(self) -> None:
-        from hvgui.exchange.reports.capacity_report import capacity_html  # noqa: PLC0415  brings the templates along
-
         if self.answers.report is not None:
             # The report is that of the moment of the click, even if the lab changes while the dialog is open.
             page = list(capacity_html(self.answers.report, self.answers.options, self._health.caveat))

@@ -10,10 +10,10 @@ from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
+lazy from hvgui.gui.features.capacity.page import CapacityPage
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
-    from hvgui.gui.features.capacity.page import CapacityPage
     from hvgui.gui.model.cluster_view import ClusterView
 
 
@@ -48,8 +48,6 @@ class CapacityTab(PageBackground):
 
     def _begun_page(self) -> CapacityPage:
         if self._page is None:
-            from hvgui.gui.features.capacity.page import CapacityPage  # noqa: PLC0415  not before it is wanted
-
             self._page = CapacityPage(self._context, self._view, self)
             self._page.hide()
             self._column.addWidget(self._page)

@@ -1,19 +1,18 @@
 """The commands that simulate a failure and end it."""
 
-from typing import TYPE_CHECKING
-
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.features.failures.repairs import RESTORABLE, repairs_for
-from hvgui.gui.jobs.kind import JobKind, SentWords
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.style.translate import tr
 from hvgui.requests.nodes.random_failures import StopChaos
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.failures.job import FailureJob
+lazy from hvgui.gui.features.failures.answer import describe_sent_failure
+lazy from hvgui.gui.features.failures.dialog import dialog_of_job as build_failure_dialog
+lazy from hvgui.gui.features.failures.dialog import failure_dialog
+lazy from hvgui.gui.features.failures.job import FailureJob
 
 MODE_PAGES = (
     CommandPage(
@@ -59,7 +58,7 @@ COMMANDS = (
         "Simulate failure...",
         CLUSTER_MENU,
         icon="bolt",
-        run=opens("features.failures.dialog:failure_dialog", place=OpenMode.BESIDE),
+        run=opens(lambda: failure_dialog, place=OpenMode.BESIDE),
         pages=MODE_PAGES,
         reason=no_lab,
         changes=True,
@@ -91,24 +90,12 @@ COMMANDS = (
 )
 
 
-def _load_failure_job() -> type[FailureJob]:
-    from hvgui.gui.features.failures.job import FailureJob
-
-    return FailureJob
-
-
-def _load_failure_words() -> SentWords[FailureJob]:
-    from hvgui.gui.features.failures.answer import describe_sent_failure
-
-    return describe_sent_failure
-
-
-def _build_failure_dialog(job: FailureJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.failures.dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
 JOB_KINDS = (
-    JobKind("FailureJob", _load_failure_job, _build_failure_dialog, _load_failure_words, tasks=(TaskKind.FAILOVER,)),
+    JobKind(
+        "FailureJob",
+        lambda: FailureJob,
+        lambda job, context: build_failure_dialog(job, context),
+        lambda: describe_sent_failure,
+        tasks=(TaskKind.FAILOVER,),
+    ),
 )

@@ -16,10 +16,10 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import FontSizedWidget, vbox
 from hvgui.requests.health.report import HealthReport
+lazy from hvgui.gui.features.health.page import HealthPage
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
-    from hvgui.gui.features.health.page import HealthPage
     from hvgui.gui.features.health.vote_diagram import VoteDiagram
     from hvgui.gui.model.cluster_view import ClusterView
 
@@ -59,8 +59,6 @@ class HealthTab(PageBackground):
     def page(self) -> HealthPage:
         """The tab's page, which is built on first use."""
         if self._page is None:
-            from hvgui.gui.features.health.page import HealthPage  # noqa: PLC0415  not before it is wanted
-
             self._page = HealthPage(self._context, self.cluster_view, self)
             self._page.command_wanted.connect(self.command_wanted)
             self._page.votes_built.connect(self._forward_selection)

@@ -25,6 +25,8 @@ from hvgui.gui.widgets.file_page import FileCard, WrittenFile
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
+lazy from hvgui.lab.messages.errors import RestoreCanceledError
+lazy from hvgui.lab.running.session import Session
 
 if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Salvage
@@ -103,8 +105,6 @@ class RecoverDialog(FormDialog):
         self.buttons.cancel.setText(tr("Close"))
 
     def _show_error(self, error: BaseException) -> None:
-        from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415  see `_recover`
-
         self._show_ended()
         is_canceled = isinstance(error, RestoreCanceledError)
         self.answer.show_sentence(str(error) or type(error).__name__, NEUTRAL if is_canceled else Rating.BAD)
@@ -145,9 +145,6 @@ class RecoverDialog(FormDialog):
 
 def _recover(damaged: Path, to: Path, channel: Channel) -> Salvage:
     """Copy what can be read. This runs on the worker thread."""
-    # SQLite and the simulation are imported only when needed.
-    from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415
-    from hvgui.lab.running.session import Session  # noqa: PLC0415
 
     def on_progress(fraction: float) -> None:
         try:

@@ -2,8 +2,9 @@
 
 from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.style.translate import tr
+lazy from hvgui.gui.features.history.branch_dialogs import BranchesDialog, open_create_branch
 
 
 def _no_lab(context: CommandContext) -> str:
@@ -146,7 +147,7 @@ PAST_COMMANDS = (
         "Create branch from here...",
         TIME_MENU,
         icon="branches",
-        run=calls("features.history.branch_dialogs:open_create_branch"),
+        run=lambda context: open_create_branch(context),
         reason=_why_no_branch,
         explanation="Continues from the moment that you are viewing. Later events stay on their branch.",
         followed=Command(
@@ -163,7 +164,7 @@ PAST_COMMANDS = (
         "Branches...",
         TIME_MENU,
         icon="branches",
-        run=opens("features.history.branch_dialogs:BranchesDialog", lambda context: context.past, place=OpenMode.ONCE),
+        run=opens(lambda: BranchesDialog, lambda context: context.past, place=OpenMode.ONCE),
         reason=_no_lab,
         explanation="Switches between branches, or compares, renames and deletes them.",
         followed=False,

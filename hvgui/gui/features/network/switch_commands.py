@@ -10,6 +10,7 @@ from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.switches import RemoveSwitch
+lazy from hvgui.gui.features.network.switch_dialogs import connect_vms, new_switch
 
 
 def _the_switch(context: CommandContext) -> VirtualSwitch | None:
@@ -39,7 +40,7 @@ COMMANDS = (
         "New virtual switch...",
         NETWORK_MENU,
         icon=Kind.SWITCH.icon,
-        run=opens("features.network.switch_dialogs:new_switch"),
+        run=opens(lambda: new_switch),
         reason=no_lab,
         changes=True,
         explanation="Connects virtual machines to each other, and to a network if it's external.",
@@ -50,7 +51,7 @@ COMMANDS = (
         NETWORK_MENU,
         SWITCH,
         "plug-connected",
-        run=opens("features.network.switch_dialogs:connect_vms", _the_switch),
+        run=opens(lambda: connect_vms, _the_switch),
         reason=_not_one_switch,
         explanation="Connects network adapters of virtual machines to this switch.",
     ),

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
@@ -10,12 +9,12 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import DialogOpener, OpenMode, Steps, calls, import_named, open_in_steps, opens
+from hvgui.gui.commands.lazy_dialogs import DialogOpener, OpenMode, Steps, open_in_steps, opens
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
-from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages, SentWords
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.scheduling.stepwise_import import importing_in_parts
+from hvgui.gui.model.scheduling.stepwise_import import importing
 from hvgui.gui.style.translate import tr
 from hvgui.requests.bases import NodeRequest
 from hvgui.requests.core.request import Request
@@ -27,12 +26,22 @@ from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterServ
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, drained_vms
 from hvgui.requests.nodes.servers import RemoveServer
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob
-    from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
-    from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
-    from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
+lazy from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob, add_node
+lazy from hvgui.gui.features.nodes.add_node_dialog import dialog_of_job as build_add_node_dialog
+lazy from hvgui.gui.features.nodes.drain.answer import describe_sent_drain
+lazy from hvgui.gui.features.nodes.drain.dialog import dialog_of_job as build_drain_dialog
+lazy from hvgui.gui.features.nodes.drain.dialog import drain_dialog
+lazy from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
+lazy from hvgui.gui.features.nodes.functional_level import update_level
+lazy from hvgui.gui.features.nodes.maintenance.answer import describe_sent_maintenance
+lazy from hvgui.gui.features.nodes.maintenance.canceling import ask_cancel
+lazy from hvgui.gui.features.nodes.maintenance.dialog import dialog_of_job as build_maintenance_dialog
+lazy from hvgui.gui.features.nodes.maintenance.dialog import maintenance_dialog, result_dialog
+lazy from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
+lazy from hvgui.gui.features.nodes.patch_night.dialog import night_dialog
+lazy from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob, shut_down_cluster
+lazy from hvgui.gui.features.nodes.shutdown_dialog import dialog_of_job as build_shutdown_dialog
+lazy from hvgui.gui.features.nodes.try_as_cluster import try_as_cluster
 
 CLUSTER_COMMANDS = (
     Command(
@@ -40,7 +49,7 @@ CLUSTER_COMMANDS = (
         "Shut Down Cluster...",
         CLUSTER_MENU,
         icon="server-off",
-        run=opens("features.nodes.shutdown_dialog:shut_down_cluster", place=OpenMode.BESIDE),
+        run=opens(lambda: shut_down_cluster, place=OpenMode.BESIDE),
         reason=why_not(ShutDownCluster()),
         changes=True,
         explanation="Stops all VMs and nodes in order, and shows in advance how long that will take.",
@@ -88,7 +97,7 @@ ADD_NODE_COMMANDS = (
         "Add node...",
         CLUSTER_MENU,
         icon="circle-plus",
-        run=opens("features.nodes.add_node_dialog:add_node", place=OpenMode.BESIDE),
+        run=opens(lambda: add_node, place=OpenMode.BESIDE),
         reason=no_lab,
         changes=True,
         explanation="Adds an existing or a new server to the cluster.",
@@ -99,7 +108,7 @@ ADD_NODE_COMMANDS = (
         "Try it as a cluster...",
         CLUSTER_MENU,
         icon="circle-plus",
-        run=opens("features.nodes.try_as_cluster:try_as_cluster"),
+        run=opens(lambda: try_as_cluster),
         reason=_nothing_to_try,
         explanation="Opens a new lab with the host's VMs on two such servers, where they migrate and fail over.",
         needs_host=True,
@@ -120,7 +129,7 @@ def _refusal(request_of: Callable[[NodeId], Request], cluster: Cluster, ref: Ref
 
 
 def _opens_drain(request_name: str) -> DialogOpener:
-    return opens("features.nodes.drain.dialog:drain_dialog", _nodes, lambda _: request_name, place=OpenMode.BESIDE)
+    return opens(lambda: drain_dialog, _nodes, lambda _: request_name, place=OpenMode.BESIDE)
 
 
 def _nothing_to_fail_back(context: CommandContext) -> str:
@@ -229,7 +238,7 @@ SERVER_COMMANDS = (
         NODE_MENU,
         NODE,
         "circle-plus",
-        run=opens("features.nodes.add_node_dialog:add_node", place=OpenMode.BESIDE),
+        run=opens(lambda: add_node, place=OpenMode.BESIDE),
         objections=partial(_refusal, AddNode),
         explanation="Adds this server to the cluster.",
         needs_cluster=True,
@@ -265,8 +274,8 @@ def _plan_maintenance(context: CommandContext) -> None:
 
 
 def _planning_steps(nodes: tuple[NodeId, ...], context: CommandContext) -> Steps:
-    yield from importing_in_parts("hvgui.gui.features.nodes.maintenance.dialog")
-    return (yield from import_named("features.nodes.maintenance.dialog:maintenance_dialog")(nodes, context))
+    yield from importing(lambda: maintenance_dialog)
+    return (yield from maintenance_dialog(nodes, context))
 
 
 def _no_maintenance(context: CommandContext) -> str:
@@ -300,7 +309,7 @@ MAINTENANCE_COMMANDS = (
         "Maintenance details",
         CLUSTER_MENU,
         icon="list-check",
-        run=opens("features.nodes.maintenance.dialog:result_dialog", place=OpenMode.BESIDE),
+        run=opens(lambda: result_dialog, place=OpenMode.BESIDE),
         reason=_no_maintenance,
         changes=False,
         explanation="Shows the steps and VMs of each node in the present or last maintenance.",
@@ -309,7 +318,7 @@ MAINTENANCE_COMMANDS = (
             "Patch night",
             CLUSTER_MENU,
             icon="list-check",
-            run=opens("features.nodes.patch_night.dialog:night_dialog", place=OpenMode.BESIDE),
+            run=opens(lambda: night_dialog, place=OpenMode.BESIDE),
             reason=_no_night,
             explanation="Shows where the patch night stands, or the record of the last one.",
             needs_cluster=True,
@@ -321,7 +330,7 @@ MAINTENANCE_COMMANDS = (
         "Update functional level...",
         CLUSTER_MENU,
         icon="lock",
-        run=opens("features.nodes.functional_level:update_level"),
+        run=opens(lambda: update_level),
         needs=lambda release: release.features.rolling_upgrade,
         reason=why_not(UpdateFunctionalLevel()),
         changes=True,
@@ -333,7 +342,7 @@ MAINTENANCE_COMMANDS = (
         "Cancel maintenance...",
         CLUSTER_MENU,
         icon="x",
-        run=calls("features.nodes.maintenance.canceling:ask_cancel"),
+        run=lambda context: ask_cancel(context),
         reason=why_not(CancelMaintenance()),
         changes=True,
         explanation="Resumes the current node. The remaining nodes aren't changed.",
@@ -343,78 +352,12 @@ MAINTENANCE_COMMANDS = (
 )
 
 
-def _load_drain_job() -> type[DrainJob]:
-    from hvgui.gui.features.nodes.drain.job import DrainJob
-
-    return DrainJob
-
-
-def _load_drain_words() -> SentWords[DrainJob]:
-    from hvgui.gui.features.nodes.drain.answer import describe_sent_drain
-
-    return describe_sent_drain
-
-
-def _build_drain_dialog(job: DrainJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.nodes.drain.dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-def _load_failback_job() -> type[FailbackJob]:
-    from hvgui.gui.features.nodes.drain.job import FailbackJob
-
-    return FailbackJob
-
-
-def _load_maintenance_job() -> type[MaintenanceJob]:
-    from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
-
-    return MaintenanceJob
-
-
-def _load_maintenance_words() -> SentWords[MaintenanceJob]:
-    from hvgui.gui.features.nodes.maintenance.answer import describe_sent_maintenance
-
-    return describe_sent_maintenance
-
-
-def _build_maintenance_dialog(job: MaintenanceJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.nodes.maintenance.dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-def _load_add_node_job() -> type[AddNodeJob]:
-    from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob
-
-    return AddNodeJob
-
-
-def _build_add_node_dialog(job: AddNodeJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.nodes.add_node_dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-def _load_shutdown_job() -> type[ShutdownJob]:
-    from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
-
-    return ShutdownJob
-
-
-def _build_shutdown_dialog(job: ShutdownJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.nodes.shutdown_dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
 JOB_KINDS = (
     JobKind(
         "DrainJob",
-        _load_drain_job,
-        _build_drain_dialog,
-        _load_drain_words,
+        lambda: DrainJob,
+        lambda job, context: build_drain_dialog(job, context),
+        lambda: describe_sent_drain,
         operations=(
             OperationKind("drain-node", "Drain", Pages.NODE),
             OperationKind("stop-cluster-service", "Stop Cluster Service", Pages.NODE),
@@ -425,17 +368,17 @@ JOB_KINDS = (
     ),
     JobKind(
         "FailbackJob",
-        _load_failback_job,
-        _build_drain_dialog,
-        _load_drain_words,
+        lambda: FailbackJob,
+        lambda job, context: build_drain_dialog(job, context),
+        lambda: describe_sent_drain,
         operations=(OperationKind("resume-node", "Fail roles back", Pages.NODE),),
         has_incident=True,
     ),
     JobKind(
         "MaintenanceJob",
-        _load_maintenance_job,
-        _build_maintenance_dialog,
-        _load_maintenance_words,
+        lambda: MaintenanceJob,
+        lambda job, context: build_maintenance_dialog(job, context),
+        lambda: describe_sent_maintenance,
         operations=(
             OperationKind("patch-nodes", "Rolling maintenance", Pages.NODES_OF_PLAN),
             OperationKind("upgrade-nodes", "Rolling upgrade", Pages.NODES_OF_PLAN),
@@ -444,14 +387,14 @@ JOB_KINDS = (
     ),
     JobKind(
         "AddNodeJob",
-        _load_add_node_job,
-        _build_add_node_dialog,
+        lambda: AddNodeJob,
+        lambda job, context: build_add_node_dialog(job, context),
         operations=(OperationKind("add-node", "Add Node", Pages.NODE),),
     ),
     JobKind(
         "ShutdownJob",
-        _load_shutdown_job,
-        _build_shutdown_dialog,
+        lambda: ShutdownJob,
+        lambda job, context: build_shutdown_dialog(job, context),
         operations=(OperationKind("shut-down-cluster", "Shut Down Cluster", Pages.ALL_NODES),),
     ),
 )

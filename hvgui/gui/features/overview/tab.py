@@ -8,7 +8,6 @@ from hvgui.gui.cards.layout import GAP, CardsLayout
 from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.cards.shading import TileColoring
 from hvgui.gui.cards.tile_troubles import TileTroubles
-from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.features.overview.color_chooser import ColorChooser
 from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.features.overview.node.graphs import NodeGraphs
@@ -25,6 +24,7 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.node_columns import node_cpu
 from hvgui.gui.widgets.controls import ScrollArea, hbox, vbox
+lazy from hvgui.gui.features.overview.large_graph import open_large_graph
 
 _MANY_VMS = 2_000
 _COLOR_SETTING = "overview/color"
@@ -239,7 +239,6 @@ class OverviewTab(PageBackground):
         self.opened.emit(ref)
 
     def _enlarge(self, total: Total) -> None:
-        open_large_graph = import_named("features.overview.large_graph:open_large_graph")
         open_large_graph(self._view.bridge, self.graphs.totals, total, self)
 
     # Qt functions

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 from functools import partial
-from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
@@ -11,7 +10,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.labels.releases import is_of_2008
@@ -35,9 +34,10 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOnRedirectedAccess,
     VolumeRequest,
 )
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.storage.extend_dialog import ExtendJob
+lazy from hvgui.gui.features.storage.dialogs import add_storage, enable_shared_volumes, new_lun
+lazy from hvgui.gui.features.storage.extend_dialog import ExtendJob, extend
+lazy from hvgui.gui.features.storage.extend_dialog import dialog_of_job as build_extend_dialog
+lazy from hvgui.gui.features.storage.move_storage.dialog import move_vms_off
 
 CLUSTER_OR_STORAGE = frozenset({Kind.CLUSTER, Kind.STORAGE})
 CONTAINER = frozenset({Kind.VOLUMES, Kind.CLUSTER, Kind.STORAGE})
@@ -207,7 +207,7 @@ COMMANDS = (
         STORAGE_MENU,
         CLUSTER_OR_STORAGE,
         Kind.VOLUME.icon,
-        run=opens("features.storage.dialogs:enable_shared_volumes"),
+        run=opens(lambda: enable_shared_volumes),
         reason=_why_not_enable,
         not_applicable=_always_enabled,
         explanation="Lets all nodes read and write the same LUNs at the same time.",
@@ -219,7 +219,7 @@ COMMANDS = (
         STORAGE_MENU,
         CONTAINER | LUN,
         Kind.VOLUME.icon,
-        run=opens("features.storage.dialogs:add_storage"),
+        run=opens(lambda: add_storage),
         reason=_why_not_add,
         explanation="Adds a Cluster Shared Volume, on available storage or on a new LUN.",
         needs_cluster=True,
@@ -230,7 +230,7 @@ COMMANDS = (
         STORAGE_MENU,
         VOLUME | LUN,
         "whole",
-        run=opens("features.storage.extend_dialog:extend", _one_to_extend, place=OpenMode.BESIDE),
+        run=opens(lambda: extend, _one_to_extend, place=OpenMode.BESIDE),
         reason=lambda context: "" if _one_to_extend(context) else tr("Select one volume or LUN."),
         explanation="Makes a volume or a LUN larger while it's in use.",
         needs_cluster=True,
@@ -241,7 +241,7 @@ COMMANDS = (
         STORAGE_MENU,
         VOLUME,
         "transfer",
-        run=opens("features.storage.move_storage.dialog:move_vms_off", _one_volume, place=OpenMode.BESIDE),
+        run=opens(lambda: move_vms_off, _one_volume, place=OpenMode.BESIDE),
         reason=_nothing_to_move,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Proposes storage migrations that free space on the volume, with a forecast.",
@@ -275,7 +275,7 @@ COMMANDS = (
         STORAGE_MENU,
         icon="file-plus",
         not_applicable=why_no_san,
-        run=opens("features.storage.dialogs:new_lun"),
+        run=opens(lambda: new_lun),
         reason=_no_san,
         changes=True,
         explanation="Creates a LUN on a SAN, and presents it to all nodes.",
@@ -286,23 +286,11 @@ COMMANDS = (
 """Storage commands in the order of their menu."""
 
 
-def _load_extend_job() -> type[ExtendJob]:
-    from hvgui.gui.features.storage.extend_dialog import ExtendJob
-
-    return ExtendJob
-
-
-def _build_extend_dialog(job: ExtendJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.storage.extend_dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
 JOB_KINDS = (
     JobKind(
         "ExtendJob",
-        _load_extend_job,
-        _build_extend_dialog,
+        lambda: ExtendJob,
+        lambda job, context: build_extend_dialog(job, context),
         operations=(
             OperationKind("extend-volume", "Extend", Pages.VOLUME_OR_LUN),
             OperationKind("extend-lun", "Extend", Pages.VOLUME_OR_LUN),

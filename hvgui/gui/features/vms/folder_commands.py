@@ -8,6 +8,13 @@ from hvgui.gui.commands.lazy_dialogs import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
+lazy from hvgui.gui.features.vms.folder_dialogs import (
+    change_folder,
+    delete_folder,
+    new_folder,
+    new_folder_for_vms,
+    save_search,
+)
 
 _FOLDER_OR_SEARCH = frozenset({Kind.FOLDER, Kind.SEARCH})
 
@@ -34,7 +41,7 @@ def _folder_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
     now = {folders.folder_of(vm) for vm in vms}
     paths = sorted((folders.path_of(number).casefold(), number) for number in folders.folders)
     return (
-        MenuEntry(tr("New folder..."), opens("features.vms.folder_dialogs:new_folder_for_vms")),
+        MenuEntry(tr("New folder..."), opens(lambda: new_folder_for_vms)),
         *(
             MenuEntry(folders.path_of(number), partial(_put, number=number), checked=now == {number})
             for _, number in paths
@@ -68,7 +75,7 @@ COMMANDS = (
         "New folder...",
         VIEW_MENU,
         icon="folder",
-        run=opens("features.vms.folder_dialogs:new_folder"),
+        run=opens(lambda: new_folder),
         reason=no_lab,
         explanation="Creates a folder below Virtual machines. Drag virtual machines onto it.",
     ),
@@ -78,7 +85,7 @@ COMMANDS = (
         VIEW_MENU,
         _FOLDER_OR_SEARCH,
         "tag",
-        run=opens("features.vms.folder_dialogs:change_folder", selected_folder_or_search),
+        run=opens(lambda: change_folder, selected_folder_or_search),
         reason=_not_one,
         changes=False,
         explanation="Renames or moves the folder, or changes the saved search.",
@@ -89,7 +96,7 @@ COMMANDS = (
         VIEW_MENU,
         _FOLDER_OR_SEARCH,
         "trash",
-        run=opens("features.vms.folder_dialogs:delete_folder", selected_folder_or_search),
+        run=opens(lambda: delete_folder, selected_folder_or_search),
         reason=_not_one,
         changes=False,
         explanation="Deletes the folder or the saved search, but none of its virtual machines.",
@@ -99,7 +106,7 @@ COMMANDS = (
         "Save search...",
         VIEW_MENU,
         icon="search",
-        run=opens("features.vms.folder_dialogs:save_search"),
+        run=opens(lambda: save_search),
         reason=no_lab,
         explanation="Saves a filter in the tree. The search always shows the virtual machines that currently match.",
     ),

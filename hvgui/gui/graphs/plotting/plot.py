@@ -4,7 +4,6 @@ Pages and dialogs share its look. It is optimized for speed: no automatic ranges
 and decimated points. pyqtgraph is imported by the first plot, unless it has been preloaded.
 """
 
-import importlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cache
@@ -14,6 +13,7 @@ import numpy as np
 from PySide6.QtCore import QLineF, QRect, QRectF, QSizeF, Qt
 from PySide6.QtGui import QColor, QFont, QPainterPath, QPaintEvent, QPen
 from PySide6.QtWidgets import QFrame, QGraphicsLineItem, QGraphicsPathItem, QGraphicsRectItem, QGridLayout, QWidget
+lazy import pyqtgraph
 
 from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import Clock, Quantity, Ruler, Ticks
@@ -41,15 +41,9 @@ _PALE_BANDS = (ColorRole.STEP, ColorRole.LIMIT, ColorRole.RESTART, ColorRole.OUT
 
 
 @cache
-def pyqtgraph() -> Any:
-    """Return the library, which is imported at the first call."""
-    return importlib.import_module("pyqtgraph")
-
-
-@cache
 def _view_type() -> Any:
     """Return a view that notes which pixels it paints. Qt's own note needs an inverse scale, which terabytes lack."""
-    base: Any = pyqtgraph().GraphicsView
+    base: Any = pyqtgraph.GraphicsView
 
     class PlotView(base):  # type: ignore[misc]
         def __init__(self, parent: QWidget) -> None:
@@ -71,7 +65,7 @@ def _view_type() -> Any:
 
 def _path_of(times: Series, values: Series) -> QPainterPath:
     if len(times) > _FEW_POINTS:
-        long_path: QPainterPath = pyqtgraph().arrayToQPath(times, values, finiteCheck=False)
+        long_path: QPainterPath = pyqtgraph.arrayToQPath(times, values, finiteCheck=False)
         return long_path
     first, *others = zip(times.tolist(), values.tolist(), strict=True)
     path = QPainterPath()
@@ -85,13 +79,12 @@ class Plot:
     """Lines, areas, a grid, two rulers, and a cursor. Add `widget` to a layout."""
 
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget) -> None:
-        pg = pyqtgraph()
         self.widget = QWidget(parent)
         # A PlotWidget would also create four axes, buttons and a menu, which takes three times as long.
         self._view = _view_type()(self.widget)
         self._left = Ruler(self.widget, is_vertical=True)
         self._below = Ruler(self.widget, is_vertical=False)
-        self._box = pg.ViewBox(enableMenu=False)
+        self._box = pyqtgraph.ViewBox(enableMenu=False)
         self._view.setCentralItem(self._box)
         self._lay_out()
         self._bands: list[_BandItems] = []

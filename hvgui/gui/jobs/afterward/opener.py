@@ -1,6 +1,6 @@
 """Connects the row Afterward with its pictures, which take the place of a dialog's live graph."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QBoxLayout, QWidget
@@ -12,9 +12,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-
-if TYPE_CHECKING:
-    from hvgui.gui.jobs.afterward.view import AfterwardView
+lazy from hvgui.gui.jobs.afterward.view import AfterwardView
 
 _LINES_AROUND_PLOT = 4
 """The height of a picture's title and axes, in lines of text."""
@@ -117,8 +115,6 @@ class PictureOpener(QObject):
 
     def _built_view(self) -> AfterwardView:
         if self.view is None:
-            from hvgui.gui.jobs.afterward.view import AfterwardView  # noqa: PLC0415  not before it is wanted
-
             self.view = AfterwardView(self._live_graph.parentWidget() or self._answer, self._back_text)
             self.view.hide()
             self.view.live_graph_wanted.connect(self._on_link_clicked)

@@ -12,6 +12,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.live_query import LiveQuery
+lazy from hvgui.lab.forecasts.preview import PreviewQuestion
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
@@ -136,8 +137,6 @@ class SentHarm(QObject):
         return replace(entry, began_ns=min(entry.began_ns, now_ns))
 
     def _ask(self) -> Future[Preview]:
-        from hvgui.lab.forecasts.preview import PreviewQuestion  # noqa: PLC0415  the first paint doesn't wait for it
-
         awaited = tuple(work.id for work in (*self._job.parts.works, *self._job.running_tasks()))
         question = PreviewQuestion((), (), min_seconds=0.0, seconds_after=0.0, awaited=awaited, finds_harm=True)
         question = replace(question, relieved=self._job.relieved_place, helped=self._job.helped_vms())

@@ -30,6 +30,8 @@ from hvgui.gui.widgets.controls import (
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
+lazy from hvgui.real_cluster.checking.practice_check import PracticeFailure, check_practice_cluster
+lazy from hvgui.real_cluster.checking.real_check import check_connection
 
 _STEPS = (
     ("Connect", "With Windows PowerShell and your Windows account"),
@@ -130,14 +132,10 @@ class ConnectPage(AnswerPage):
 
 
 def _check(cluster: str, on_progress: OnProgress) -> ConnectionReport:
-    from hvgui.real_cluster.checking.real_check import check_connection  # noqa: PLC0415  on the worker thread
-
     return check_connection(cluster, on_progress)
 
 
 def _check_practice(failure: str | None, on_progress: OnProgress) -> ConnectionReport:
-    from hvgui.real_cluster.checking.practice_check import PracticeFailure, check_practice_cluster  # noqa: PLC0415
-
     return check_practice_cluster(on_progress, PracticeFailure(failure) if failure else None)
 
 

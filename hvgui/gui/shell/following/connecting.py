@@ -16,6 +16,8 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.self_test.past_results import withhold_failed_steps
 from hvgui.real_cluster.steps.senders import PowerShellSender, PracticeSender, StepSender
+lazy from hvgui.real_cluster.powershell.source import PowerShellSource
+lazy from hvgui.real_cluster.practice.practice import PracticeSource
 
 _POLL_SECONDS = 0.05
 
@@ -24,15 +26,11 @@ Connection = tuple[FollowedSession, ChangeGate]
 
 def follow_cluster(cluster: str, report: Callable[[object], None]) -> Connection:
     """Return a real cluster after its first polls. Raises LabError with the cause and the remedy."""
-    from hvgui.real_cluster.powershell.source import PowerShellSource  # noqa: PLC0415  only for a real one
-
     return _follow(PowerShellSource(cluster), PowerShellSender(cluster), report)
 
 
 def follow_practice_cluster(report: Callable[[object], None], *, is_imperfect: bool = False) -> Connection:
     """Return the practice cluster after its first polls."""
-    from hvgui.real_cluster.practice.practice import PracticeSource  # noqa: PLC0415  only for this one
-
     source = PracticeSource(is_imperfect=is_imperfect)
     session, gate = _follow(source, PracticeSender(source.apply), report)
     with contextlib.suppress(LabError):  # The gate then refuses steps, and says why.

@@ -24,6 +24,8 @@ from hvgui.gui.widgets.dialogs import BAND_PROPERTY
 from hvgui.gui.widgets.following_band import FollowingBand, add_band
 from hvgui.gui.widgets.question import rehearsal_question
 from hvgui.real_cluster.following.session import FollowedSession
+lazy from hvgui.gui.shell.following.confirm_step import ConfirmStep
+lazy from hvgui.gui.shell.following.rehearsing import open_rehearsal
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -120,8 +122,6 @@ class FollowingControls(QObject):
         self._window.registry.refresh()
 
     def _confirm(self, wanted: WantedStep) -> None:
-        from hvgui.gui.shell.following.confirm_step import ConfirmStep  # noqa: PLC0415  not before it is wanted
-
         if self._bridge.gate is not None:
             ConfirmStep(QApplication.activeWindow() or self._window, self._bridge, self._bridge.gate, wanted).open()
 
@@ -146,8 +146,6 @@ class FollowingControls(QObject):
             QTimer.singleShot(0, self, partial(self._open_rehearsal, rehearsal))
 
     def _open_rehearsal(self, rehearsal: WantedRehearsal) -> None:
-        from hvgui.gui.shell.following.rehearsing import open_rehearsal  # noqa: PLC0415  not before it is wanted
-
         open_rehearsal(self._bridge, self._session, rehearsal, QApplication.activeModalWidget() or self._window)
 
     def _keep_folders(self) -> None:

@@ -46,6 +46,7 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, calculate_for, error_sentence
 from hvgui.real_cluster.following.one_reading import Followed, followed_report
 from hvgui.real_cluster.following.session import FollowedSession
+lazy from hvgui.exchange.delivery.recipients import recipients_in
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -199,8 +200,6 @@ class DailyReportDialog(FormDialog):
         self._show_outcome(tr("The address was added. Send a test, and save it."), None)
 
     def _save(self) -> None:
-        from hvgui.exchange.delivery.recipients import recipients_in  # noqa: PLC0415  it imports Apprise
-
         text = self.addresses.toPlainText().strip()
         try:
             if text:  # Saving nothing removes the secrets.
@@ -235,8 +234,6 @@ class DailyReportDialog(FormDialog):
         message = replace(report_message(report), subject=f"Test: {report.answer}")
 
         def send(channel: Channel) -> list[str]:
-            from hvgui.exchange.delivery.recipients import recipients_in  # noqa: PLC0415  it imports Apprise
-
             recipients = recipients_in(text)
             channel.raise_if_stopped()
             return for_each_at_once(recipients, lambda recipient: recipient.deliver(message))

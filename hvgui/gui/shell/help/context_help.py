@@ -8,6 +8,7 @@ from PySide6.QtGui import QKeySequence, QShortcut
 from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.gui.model.objects import Kind
+lazy from hvgui.gui.widgets.dialogs import Page
 
 _WINDOW = "window"
 _MIGRATION = "migration"
@@ -140,8 +141,6 @@ def topic_of_page(tab: QWidget | None, kind: Kind | None) -> str:
 
 def topic_of_dialog(dialog: QWidget) -> str:
     """Return a dialog's topic. The module of a visible part takes precedence over the dialog's feature."""
-    from hvgui.gui.widgets.dialogs import Page  # noqa: PLC0415  a lab opens without dialogs
-
     command = str(dialog.property("command") or "")
     if command:
         return TOPIC_OF_COMMAND.get(command) or TOPIC_OF_COMMAND.get(command.partition(".")[0], _WINDOW)

@@ -24,6 +24,7 @@ from hvgui.gui.shell.menus.palette_model import MIGRATION_KINDS, Entry, GuideLin
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
+lazy from hvgui.gui.widgets.question import QuestionDialog
 
 _WIDTH = 620
 _HEIGHT = 420
@@ -238,8 +239,6 @@ class CommandPalette(QFrame):
 
     def _ask(self, choice: MenuEntry) -> None:
         """Ask before a palette entry replaces the open lab."""
-        from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
-
         context = self._registry.context
         now = context.bridge.name if context.bridge is not None else ""
         question = QuestionDialog(

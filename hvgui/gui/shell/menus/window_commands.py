@@ -16,7 +16,7 @@ from hvgui.gui.commands.command import (
     MenuEntry,
 )
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, import_named, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.shell.menus.window_access import main_window_of, services_of, with_panes
@@ -26,6 +26,16 @@ from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.copy_powershell import copy_powershell
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
+lazy from hvgui.exchange.files.csv_files import write_csv
+lazy from hvgui.gui.features.new_lab.import_cluster import read_again_dialog, read_cluster_dialog
+lazy from hvgui.gui.features.new_lab.readings_dialog import readings_page
+lazy from hvgui.gui.shell.following.allow_changes import allow_or_forbid
+lazy from hvgui.gui.shell.following.anonymize_dialog import anonymize_dialog
+lazy from hvgui.gui.shell.following.controls import read_fully
+lazy from hvgui.gui.shell.following.daily_report_dialog import daily_report_dialog
+lazy from hvgui.gui.shell.following.self_test_dialog import open_self_test
+lazy from hvgui.gui.shell.following.steps_window import StepsWindow
+lazy from hvgui.gui.shell.help.about_dialog import AboutDialog
 
 if TYPE_CHECKING:
     from hvgui.gui.shell.panes.lab_panes import LabPanes
@@ -129,10 +139,6 @@ def _focus_filter(panes: LabPanes) -> None:
     panes.inventory.line.selectAll()
 
 
-def _open_help_dialog(name: str, context: CommandContext) -> None:
-    import_named(name)(context.parent).open()
-
-
 def _themes(context: CommandContext) -> tuple[MenuEntry, ...]:
     now = context.window.theme.choice
     return tuple(MenuEntry(tr(title), partial(_choose_theme, name), checked=name == now) for name, title in _THEMES)
@@ -211,8 +217,6 @@ def _no_list(context: CommandContext) -> str:
 
 
 def _export_list(context: CommandContext) -> None:
-    from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
-
     table = _visible_list(context)
     if table is not None:
         write = partial(
@@ -254,7 +258,7 @@ FILE_COMMANDS = (
         "Read a cluster...",
         FILE_MENU,
         icon="download",
-        run=opens("features.new_lab.import_cluster:read_cluster_dialog"),
+        run=opens(lambda: read_cluster_dialog),
         explanation="Creates a lab from a real cluster, which is read with PowerShell or from the collector's file.",
     ),
     Command(
@@ -262,7 +266,7 @@ FILE_COMMANDS = (
         "Read again...",
         FILE_MENU,
         icon="refresh",
-        run=opens("features.new_lab.import_cluster:read_again_dialog"),
+        run=opens(lambda: read_again_dialog),
         not_applicable=_why_never_read,
         reason=no_lab,
         explanation="Lists what has changed in the real cluster, and offers a new lab that keeps your notes.",
@@ -271,7 +275,7 @@ FILE_COMMANDS = (
             "Read fully now",
             FILE_MENU,
             icon="refresh",
-            run=calls("shell.following.controls:read_fully"),
+            run=lambda context: read_fully(context),
             reason=_no_reading,
             explanation="Reads the configuration again. States and loads are read every few seconds anyway.",
         ),
@@ -281,7 +285,7 @@ FILE_COMMANDS = (
         "Allow changes...",
         FILE_MENU,
         icon="lock",
-        run=calls("shell.following.allow_changes:allow_or_forbid"),
+        run=lambda context: allow_or_forbid(context),
         reason=_not_running,
         naming=_allowing_title,
         explanation="Allows steps such as a live migration on this cluster, or makes it read only again.",
@@ -291,7 +295,7 @@ FILE_COMMANDS = (
         "Steps carried out...",
         FILE_MENU,
         icon="list-check",
-        run=opens("shell.following.steps_window:StepsWindow", place=OpenMode.ONCE),
+        run=opens(lambda: StepsWindow, place=OpenMode.ONCE),
         reason=lambda context: "" if context.is_following else tr(_NOT_FOLLOWING),
         explanation="Lists who has carried out what on this cluster with hvgui, and when.",
     ),
@@ -300,7 +304,7 @@ FILE_COMMANDS = (
         "Daily report...",
         FILE_MENU,
         icon="calendar-event",
-        run=opens("shell.following.daily_report_dialog:daily_report_dialog"),
+        run=opens(lambda: daily_report_dialog),
         reason=_no_daily_report,
         explanation="Shows today's report, and schedules one for every morning, by mail or to a chat.",
     ),
@@ -309,7 +313,7 @@ FILE_COMMANDS = (
         "Readings...",
         FILE_MENU,
         icon="calendar-event",
-        run=opens("features.new_lab.readings_dialog:readings_page"),
+        run=opens(lambda: readings_page),
         not_applicable=_why_never_read,
         reason=no_lab,
         explanation="Shows each time that the real cluster was read, with its totals, changes and findings.",
@@ -366,7 +370,7 @@ FILE_COMMANDS = (
             "Save an anonymized recording...",
             FILE_MENU,
             icon="device-floppy",
-            run=opens("shell.following.anonymize_dialog:anonymize_dialog"),
+            run=opens(lambda: anonymize_dialog),
             reason=_no_recording,
             explanation="Saves a copy of the recording without your names, to share or to send with a fault report.",
         ),
@@ -590,14 +594,14 @@ HELP_COMMANDS = (
         HELP_MENU,
         icon="keyboard",
         shortcut="Ctrl+F1",
-        run=partial(_open_help_dialog, "shell.help.shortcuts_dialog:ShortcutsDialog"),
+        run=lambda context: context.window.show_shortcuts(),
     ),
     Command(
         "help.test-computer",
         "Test this computer...",
         HELP_MENU,
         icon="circle-check",
-        run=calls("shell.following.self_test_dialog:open_self_test"),
+        run=lambda context: open_self_test(context),
         explanation="Tries hvgui's steps on a tiny VM of its own in this computer's Hyper-V. It asks before it begins.",
     ),
     Command(
@@ -615,7 +619,7 @@ HELP_COMMANDS = (
         "About hvgui",
         HELP_MENU,
         icon="info-circle",
-        run=partial(_open_help_dialog, "shell.help.about_dialog:AboutDialog"),
+        run=lambda context: AboutDialog(context.parent).open(),
     ),
 )
 """The Help menu."""

@@ -8,7 +8,6 @@ from PySide6.QtCore import QEvent, QObject, QPoint, Qt, Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.object_tabs import PAGES, PAGES_OF_HOST
 from hvgui.gui.details.status import SHOW_FINDING, SHOW_JOB, SHOW_OBJECT, StatusAction
 from hvgui.gui.features.balancing.tips_badge import TipsBadge
@@ -31,6 +30,9 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.tree_model import TreeModel
 from hvgui.gui.widgets.controls import discard
+lazy from hvgui.gui.features.history.task_details import open_task_details
+lazy from hvgui.gui.shell.job_dialogs import open_job
+lazy from hvgui.gui.widgets.fix_question import fix_question
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -335,8 +337,6 @@ class LabPanes(QObject):
 
     def _open_task(self, ref: Ref) -> None:
         """Show a task in the dialog of its job or its drain. Any other task has only its details."""
-        from hvgui.gui.features.history.task_details import open_task_details  # noqa: PLC0415  not before it is wanted
-
         row = self.task_model.record(ref)
         task = self.cluster_view.cluster.operations.found(ref.task) or self.cluster_view.bridge.task_log.find(ref.task)
         if task is None and row is not None:
@@ -347,8 +347,6 @@ class LabPanes(QObject):
             open_task_details(self.cluster_view, row, self.events.model.known.values(), self._context)
 
     def _open_job(self, job: Job[Any]) -> None:
-        from hvgui.gui.shell.job_dialogs import open_job  # noqa: PLC0415  not before it is wanted
-
         open_job(self._context, job)
 
     def _on_status_action(self, action: StatusAction) -> None:
@@ -370,7 +368,7 @@ class LabPanes(QObject):
         if not fix.question:
             submit()
             return
-        dialog = import_named("widgets.fix_question:fix_question")(fix, self._context.parent)
+        dialog = fix_question(fix, self._context.parent)
         dialog.accepted.connect(submit)
         self.destroyed.connect(dialog.reject)
         dialog.open()

@@ -12,6 +12,7 @@ from hvgui.gui.features.history.task_list import TaskRow, status_of, what_of
 from hvgui.gui.jobs.listing.open_jobs import Owner, open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.widgets import announcer
+lazy from hvgui.gui.jobs.answers.sent_answer import sent_answer
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
@@ -52,8 +53,6 @@ class SpokenJobEnds(QObject):
         return [operation for operation in self._operations.ended if operation.id not in known]
 
     def _answers_of(self, jobs: list[Job[Any]]) -> Iterator[str]:
-        from hvgui.gui.jobs.answers.sent_answer import sent_answer  # noqa: PLC0415  a lab opens without jobs
-
         for job in jobs:
             # A real step has a notice, which is spoken.
             if job.backend.is_simulated and not self._is_in_active_window(job):

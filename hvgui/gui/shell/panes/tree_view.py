@@ -70,6 +70,7 @@ from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
+lazy from hvgui.gui.widgets.rating_texts import why_html
 
 _NO_DRAG: tuple[tuple[VmId, ...], NodeId | None] = ((), None)
 _INSET = 3
@@ -403,8 +404,6 @@ class TreeDelegate(QStyledItemDelegate):
 
 def drop_hint(cluster_view: ClusterView, vms: tuple[VmId, ...], node: NodeId | None) -> str:
     """Return the text of the tooltip. Empty if several VMs are dragged, or if the VM is already on the node."""
-    from hvgui.gui.widgets.rating_texts import why_html  # noqa: PLC0415  not before it is wanted
-
     cluster = cluster_view.cluster
     vm = cluster.vms.get(vms[0]) if len(vms) == 1 else None
     if vm is None or node is None or node not in cluster.nodes or node == vm.owner:

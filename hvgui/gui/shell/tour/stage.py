@@ -11,7 +11,7 @@ from shiboken6 import isValid
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OPENS_UNSEEN, OpenMode, finish_assemblies, import_named, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OPENS_UNSEEN, OpenMode, finish_assemblies, open_in_steps
 from hvgui.gui.graphs.pages.choices import graph_choices_of
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -22,6 +22,11 @@ from hvgui.gui.style.screen_fit import dialogs_filling_room
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import discard
+lazy from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+lazy from hvgui.gui.features.migration.migrate.experiment.scales import LINK_SPEEDS
+lazy from hvgui.gui.features.storage.volume.tab import VolumeTab
+lazy from hvgui.gui.features.vms.import_export.export_dialog import export_temporarily
+lazy from hvgui.gui.graphs.pages.graph_panel import GraphPanel
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
@@ -159,16 +164,11 @@ class TourStage:
 
     def enlarge_storage_paths(self, *, is_enlarged: bool) -> None:
         """Give the page of a volume to its diagram, or show all its panels again."""
-        from hvgui.gui.features.storage.volume.tab import VolumeTab  # noqa: PLC0415  not before the first paint
-
         for tab in self._pages.findChildren(VolumeTab):
             tab.enlarge_paths(is_enlarged=is_enlarged)
 
     def try_link_speed(self, bytes_per_second: float) -> None:
         """Open the other conditions of the Migrate dialog that is shown, with this speed of the network."""
-        from hvgui.gui.features.migration.migrate.dialog import MigrateDialog  # noqa: PLC0415  not before it is shown
-        from hvgui.gui.features.migration.migrate.experiment.scales import LINK_SPEEDS  # noqa: PLC0415
-
         dialog = self.dialog
         if not isinstance(dialog, MigrateDialog):
             return
@@ -177,8 +177,6 @@ class TourStage:
             dialog.experiment.view.set_value(LINK_SPEEDS, bytes_per_second)
 
     def _show_large(self, title: str) -> None:
-        from hvgui.gui.graphs.pages.graph_panel import GraphPanel  # noqa: PLC0415  not before the first paint
-
         graph_choices_of(self._bridge).large_chart_title = title
         for panel in self._pages.findChildren(GraphPanel):
             panel.follow_large_chart()
@@ -215,8 +213,7 @@ class TourStage:
             self._export_folder = TemporaryDirectory(prefix="hvgui-tour-", ignore_cleanup_errors=True)
         except OSError as error:
             return tr("Can't create a temporary folder: {why}.", why=error.strerror)
-        build = import_named("features.vms.import_export.export_dialog:export_temporarily")
-        steps = build(subject.vm, Path(self._export_folder.name), self._context)
+        steps = export_temporarily(subject.vm, Path(self._export_folder.name), self._context)
         open_in_steps(self._context, steps, OpenMode.BESIDE, (subject.vm,))
         return ""
 

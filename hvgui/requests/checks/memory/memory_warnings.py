@@ -26,6 +26,7 @@ from hvgui.requests.checks.memory.numa_checks import numa_problems
 from hvgui.requests.checks.storage.storage_checks import memory_file_room
 from hvgui.requests.core.powershell import is_2012
 from hvgui.requests.core.problems import MAXIMUM_ABOVE_NODE, Problem, warning
+lazy from hvgui.requests.checks.memory.shared_memory import find_unmet_demand
 
 LINUX_STEP_BYTES = 128 * MIB
 """Linux adds memory in blocks of this size (Microsoft, Supported Ubuntu virtual machines on Hyper-V)."""
@@ -39,8 +40,6 @@ _USE_STATIC = "Use static memory."
 
 def memory_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
     """Yield the warnings about valid settings."""
-    from hvgui.requests.checks.memory.shared_memory import find_unmet_demand  # noqa: PLC0415  the start page needs no numpy
-
     yield from _failover_warnings(cluster, vm, settings)
     if shortage := find_shortage(cluster, vm, settings):
         yield shortage.as_warning()

@@ -31,6 +31,7 @@ from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
 from hvgui.requests.checks.storage.space_checks import low_reserve_text
 from hvgui.requests.core.problems import FILLS_VOLUME, LITTLE_ROOM, Problem, WarningProblem
+lazy from hvgui.cluster.rules.peak_loads import storage_load_with, storage_loads
 
 PlannedVms = Callable[[StoragePlace], Sequence[VirtualMachine]]
 _MAX_OTHER_STORAGES = 3
@@ -292,8 +293,6 @@ def with_storage_loads(cluster: Cluster, options: Sequence[VolumeOption], planne
     """Return options for the disks of running VMs, sorted again: storage that can't carry them comes later."""
     if len(cluster.sans) < 2:
         return list(options)  # All places would be alike, and adding up thousands of guests takes a while.
-    from hvgui.cluster.rules.peak_loads import storage_load_with, storage_loads  # noqa: PLC0415  the start page must not wait for numpy
-
     loads = storage_loads(cluster, cluster.vms.values())
     places = {san_of(cluster, option.place): option.place for option in options}
     overloaded: dict[SanId | None, str] = {}

@@ -11,7 +11,6 @@ from hvgui.cluster.records.balancing import BalancerMode, Tip, TipState, WatchMo
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.balancers import balances_itself, has_own_balancing
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.model.labels.balancing import MODES, move_text
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
@@ -19,6 +18,7 @@ from hvgui.gui.widgets.controls import Label, enable_unless, hbox, link_button, 
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from hvgui.requests.balancing.load_balancing import DismissTip, SetAutoBalancer, SetLoadWatch
 from hvgui.requests.core.request import Request, node_name
+lazy from hvgui.gui.features.balancing.balance.dialog import open_balance
 
 BalancingChoice = WatchMode | BalancerMode
 _BY_CLUSTER = BalancerMode.ALWAYS
@@ -107,7 +107,7 @@ class TipRow(QWidget):
 
     def _open_forecast(self) -> None:
         if tip := self.tip:
-            import_named("features.balancing.balance.dialog:open_balance")(self._context, tip.id)
+            open_balance(self._context, tip.id)
 
     def _dismiss(self) -> None:
         if tip := self.tip:

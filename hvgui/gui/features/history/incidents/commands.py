@@ -1,8 +1,8 @@
 """The command that saves what happened as a report."""
 
 from hvgui.gui.commands.command import CLUSTER_MENU, Command
-from hvgui.gui.commands.lazy_dialogs import calls
 from hvgui.gui.commands.request_commands import no_lab
+lazy from hvgui.gui.features.history.incidents.report import ask_report_file
 
 COMMANDS = (
     Command(
@@ -10,7 +10,7 @@ COMMANDS = (
         "Incident report...",
         CLUSTER_MENU,
         icon="download",
-        run=calls("features.history.incidents.report:ask_report_file"),
+        run=lambda context: ask_report_file(context),
         reason=no_lab,
         changes=False,
         explanation="Saves what happened as one page for a ticket, with the downtime of every virtual machine.",

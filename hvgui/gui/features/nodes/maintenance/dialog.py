@@ -22,7 +22,7 @@ from hvgui.cluster.rules.measurements.patch_times import MIN_RESTART_SECONDS
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.exchange.runbook.transcript import RealNight
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import Steps, import_named
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.nodes.maintenance.answer import plan_answer
 from hvgui.gui.features.nodes.maintenance.canceling import ask_cancel
 from hvgui.gui.features.nodes.maintenance.files import PlanFiles
@@ -48,6 +48,8 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import link_button, push_button
 from hvgui.lab.forecasts.judge import reasons_of
+lazy from hvgui.gui.features.nodes.patch_night.begin import BeginNight, why_no_night
+lazy from hvgui.gui.features.nodes.patch_night.dialog import night_dialog
 
 _GEOMETRY_KEY = "maintenance/geometry"
 _SIZE = QSize(1180, 780)
@@ -65,7 +67,7 @@ def maintenance_dialog(nodes: tuple[NodeId, ...], context: CommandContext) -> St
     if context.bridge is None:
         return None
     if running_night(context.bridge.following) is not None:
-        return import_named("features.nodes.patch_night.dialog:night_dialog")(context)
+        return night_dialog(context)
     if context.cluster.maintenance.present is not None and not context.is_following:
         return (yield from result_dialog(context))
     for dialog in _open_dialogs(context):
@@ -173,7 +175,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         self.sheet.findings.way_chosen.connect(self.apply_way_out)
         self.sheet.shortcuts.way_chosen.connect(self.apply_way_out)
         self.sheet.back.clicked.connect(self.page.revert_way_out)
-        self.sheet.again.clicked.connect(lambda: self.page.plan())  # noqa: PLW0108  `clicked` has an argument
+        self.sheet.again.clicked.connect(lambda: self.page.plan())
         self.sheet.accuracy.clicked.connect(self._open_past_migrations)
         self.files.changed.connect(self._on_files_changed)
         self.files.night_read.connect(self._show_transcript)
@@ -265,8 +267,6 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         states = super().button_states()
         if self.bridge.gate is None:
             return states
-        from hvgui.gui.features.nodes.patch_night.begin import why_no_night  # noqa: PLC0415  a lab doesn't need it
-
         why_not = why_no_night(self.bridge, self.planner.choices)
         begin = ButtonState(tr("Be&gin the night..."), why_not, tr("Plans again from now. Nothing is sent."))
         return dataclasses.replace(states, real_step=begin, hint=why_not, is_harmful=False)
@@ -275,8 +275,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         """Ask whether to begin the night. That plans again, which ends the planning here."""
         choices = self.planner.choices
         if choices is not None:
-            begin_night = import_named("features.nodes.patch_night.begin:BeginNight")
-            question = begin_night(self, self.bridge, self.bridge.session, choices)
+            question = BeginNight(self, self.bridge, self.bridge.session, choices)
             question.accepted.connect(self._show_night)
             question.rejected.connect(self._plan_again)
             question.open()

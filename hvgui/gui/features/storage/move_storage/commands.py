@@ -1,19 +1,16 @@
 """The command that moves the files of VMs."""
 
-from typing import TYPE_CHECKING
-
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vms
 from hvgui.gui.features.storage.move_storage.objections import objections_to_moving
 from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Kind
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
-
+lazy from hvgui.gui.features.storage.move_storage.dialog import dialog_of_job as build_move_storage_dialog
+lazy from hvgui.gui.features.storage.move_storage.dialog import move_storage
+lazy from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 
 _DISK = frozenset({Kind.DISK})
 
@@ -30,7 +27,7 @@ COMMANDS = (
         VM_MENU,
         VM | _DISK,
         Kind.STORAGE.icon,
-        run=opens("features.storage.move_storage.dialog:move_storage", _vms_or_vm_of_disks, place=OpenMode.BESIDE),
+        run=opens(lambda: move_storage, _vms_or_vm_of_disks, place=OpenMode.BESIDE),
         objections=objections_to_moving,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Moves all or some files of the VM to another volume while it keeps running.",
@@ -39,18 +36,11 @@ COMMANDS = (
 )
 
 
-def _load_move_storage_job() -> type[MoveStorageJob]:
-    from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
-
-    return MoveStorageJob
-
-
-def _build_move_storage_dialog(job: MoveStorageJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.storage.move_storage.dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
 JOB_KINDS = (
-    JobKind("MoveStorageJob", _load_move_storage_job, _build_move_storage_dialog, tasks=(TaskKind.STORAGE_MIGRATION,)),
+    JobKind(
+        "MoveStorageJob",
+        lambda: MoveStorageJob,
+        lambda job, context: build_move_storage_dialog(job, context),
+        tasks=(TaskKind.STORAGE_MIGRATION,),
+    ),
 )

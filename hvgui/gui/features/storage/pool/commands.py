@@ -2,13 +2,12 @@
 
 from collections.abc import Iterator
 from functools import partial
-from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import NODE, NODE_MENU, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import always_refused, first_refusal
 from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.objects import Kind, Ref
@@ -21,9 +20,10 @@ from hvgui.requests.storage.pool import (
     ReplaceDrive,
     StorageMaintenanceRequest,
 )
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.storage.pool.drives_job import DrivesJob
+lazy from hvgui.gui.features.storage.pool.dialogs import new_volume
+lazy from hvgui.gui.features.storage.pool.drives_dialog import add_drives, replace_drives
+lazy from hvgui.gui.features.storage.pool.drives_dialog import dialog_of_job as build_drives_dialog
+lazy from hvgui.gui.features.storage.pool.drives_job import DrivesJob
 
 DRIVE = frozenset({Kind.DRIVE})
 
@@ -47,7 +47,7 @@ COMMANDS = (
         "New volume...",
         STORAGE_MENU,
         icon="circle-plus",
-        run=opens("features.storage.pool.dialogs:new_volume"),
+        run=opens(lambda: new_volume),
         reason=lambda context: always_refused(context, CreateVolume("", GIB), "drives-missing"),
         not_applicable=why_no_pool,
         changes=True,
@@ -59,7 +59,7 @@ COMMANDS = (
         "Add drives...",
         STORAGE_MENU,
         icon=Kind.DRIVE.icon,
-        run=opens("features.storage.pool.drives_dialog:add_drives", place=OpenMode.BESIDE),
+        run=opens(lambda: add_drives, place=OpenMode.BESIDE),
         not_applicable=why_no_pool,
         changes=True,
         explanation="Adds capacity drives to the nodes. The pool then moves a share of its data onto them.",
@@ -71,7 +71,7 @@ COMMANDS = (
         STORAGE_MENU,
         DRIVE,
         "refresh",
-        run=opens("features.storage.pool.drives_dialog:replace_drives", place=OpenMode.BESIDE),
+        run=opens(lambda: replace_drives, place=OpenMode.BESIDE),
         objections=_why_not_replace,
         not_applicable=why_no_pool,
         explanation="Puts in a new, empty drive of the same type and size.",
@@ -103,23 +103,11 @@ COMMANDS = (
 )
 
 
-def _load_drives_job() -> type[DrivesJob]:
-    from hvgui.gui.features.storage.pool.drives_job import DrivesJob
-
-    return DrivesJob
-
-
-def _build_drives_dialog(job: DrivesJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.storage.pool.drives_dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
 JOB_KINDS = (
     JobKind(
         "DrivesJob",
-        _load_drives_job,
-        _build_drives_dialog,
+        lambda: DrivesJob,
+        lambda job, context: build_drives_dialog(job, context),
         operations=(
             OperationKind("add-drives", "Add drives", Pages.POOL),
             OperationKind("replace-drive", "Replace drive", Pages.POOL),

@@ -6,20 +6,18 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vms
 from hvgui.gui.commands.request_commands import first_refusal, no_vm, not_one_vm
 from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import is_refused
 from hvgui.requests.vms.snapshots import RevertVm, TakeSnapshot
+lazy from hvgui.gui.features.vms.checkpoints.dialogs import dialog_of_job as build_checkpoint_dialog
+lazy from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog, take_snapshots
+lazy from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob, DeleteCheckpointJob, TakeCheckpointJob
 
 if TYPE_CHECKING:
-    from hvgui.gui.features.vms.checkpoints.jobs import (
-        ApplyCheckpointJob,
-        CheckpointJob,
-        DeleteCheckpointJob,
-        TakeCheckpointJob,
-    )
+    pass
 
 
 def _why_not(kind: type[TakeSnapshot | RevertVm], context: CommandContext) -> str:
@@ -30,8 +28,6 @@ def _why_not(kind: type[TakeSnapshot | RevertVm], context: CommandContext) -> st
 
 
 def _open_dialog(action_id: str, context: CommandContext) -> None:
-    from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog
-
     open_snapshot_dialog(action_id, context.vms()[0], 0, context)
 
 
@@ -60,7 +56,7 @@ COMMANDS = (
         VM_MENU,
         VM,
         "history",
-        run=opens("features.vms.checkpoints.dialogs:take_snapshots", the_vms, place=OpenMode.BESIDE),
+        run=opens(lambda: take_snapshots, the_vms, place=OpenMode.BESIDE),
         reason=_why_not_take,
         explanation="Saves the state of the virtual machine so that you can return to it.",
         is_real_step=True,
@@ -101,42 +97,18 @@ COMMANDS = (
 )
 
 
-def _build_checkpoint_dialog(job: CheckpointJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.vms.checkpoints.dialogs import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-def _load_take_job() -> type[TakeCheckpointJob]:
-    from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
-
-    return TakeCheckpointJob
-
-
-def _load_apply_job() -> type[ApplyCheckpointJob]:
-    from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob
-
-    return ApplyCheckpointJob
-
-
-def _load_delete_job() -> type[DeleteCheckpointJob]:
-    from hvgui.gui.features.vms.checkpoints.jobs import DeleteCheckpointJob
-
-    return DeleteCheckpointJob
-
-
 JOB_KINDS = (
     JobKind(
         "TakeCheckpointJob",
-        _load_take_job,
-        _build_checkpoint_dialog,
+        lambda: TakeCheckpointJob,
+        lambda job, context: build_checkpoint_dialog(job, context),
         tasks=(TaskKind.SNAPSHOT,),
         operations=(OperationKind("take-snapshot", "Take snapshot", Pages.VM),),
     ),
     JobKind(
         "ApplyCheckpointJob",
-        _load_apply_job,
-        _build_checkpoint_dialog,
+        lambda: ApplyCheckpointJob,
+        lambda job, context: build_checkpoint_dialog(job, context),
         tasks=(TaskKind.APPLY_SNAPSHOT,),
         operations=(
             OperationKind("apply-snapshot", "Apply snapshot", Pages.VM),
@@ -145,8 +117,8 @@ JOB_KINDS = (
     ),
     JobKind(
         "DeleteCheckpointJob",
-        _load_delete_job,
-        _build_checkpoint_dialog,
+        lambda: DeleteCheckpointJob,
+        lambda job, context: build_checkpoint_dialog(job, context),
         tasks=(TaskKind.MERGE,),
         operations=(OperationKind("delete-snapshot", "Delete snapshot", Pages.VM),),
     ),

@@ -6,7 +6,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.snapshots import by_id, taken_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, import_named, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.vms.checkpoints.chain_picture import ChainPicture, steps_to
 from hvgui.gui.features.vms.checkpoints.forms import ApplyForm, DeleteForm, TakeForm
 from hvgui.gui.features.vms.checkpoints.jobs import (
@@ -31,6 +31,7 @@ from hvgui.requests.vms.snapshots import (
     LONGEST_NAME,
     RenameSnapshot,
 )
+lazy from hvgui.gui.features.vms.import_export.export_dialog import export_vms
 
 
 class _ApplyDialog(RequestDialog):
@@ -143,7 +144,7 @@ def open_snapshot_dialog(action_id: str, vm: VmId, snapshot: int, context: Comma
         case "settings":
             snapshot_settings(vm, snapshot, context).open()
         case "export":
-            dialog = import_named("features.vms.import_export.export_dialog:export_vms")((vm,), context, snapshot)
+            dialog = export_vms((vm,), context, snapshot)
             open_in_steps(context, dialog, OpenMode.BESIDE, (vm,))
         case _:
             job = _job_for(action_id, vm, snapshot, context.required_bridge)

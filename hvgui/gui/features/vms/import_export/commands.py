@@ -2,25 +2,28 @@
 
 from collections.abc import Iterator
 from operator import attrgetter
-from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vms
-from hvgui.gui.jobs.kind import JobKind, SentWords
+from hvgui.gui.commands.lazy_dialogs import OpenMode, open_in_steps, opens, the_vms
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.import_and_clone import Generalise, export_problem
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.vms.import_export.export_job import ExportJob
-    from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmJob
-    from hvgui.gui.features.vms.import_vm.job import ImportJob
+lazy from hvgui.gui.features.vms.import_export.export_dialog import dialog_of_job as build_export_dialog
+lazy from hvgui.gui.features.vms.import_export.export_dialog import export_vms
+lazy from hvgui.gui.features.vms.import_export.export_job import ExportJob
+lazy from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmJob, new_vm
+lazy from hvgui.gui.features.vms.import_export.new_vm_dialog import dialog_of_job as build_new_vm_dialog
+lazy from hvgui.gui.features.vms.import_vm.answer import answer_of
+lazy from hvgui.gui.features.vms.import_vm.dialog import dialog_of_job as build_import_vm_dialog
+lazy from hvgui.gui.features.vms.import_vm.dialog import import_dialog, open_from_template
+lazy from hvgui.gui.features.vms.import_vm.job import ImportJob
 
 
 def _generalise(cluster: Cluster, ref: Ref) -> Request:
@@ -55,14 +58,10 @@ def _why_not_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
 
 def open_import(context: CommandContext, path: str, target: NodeId | None) -> None:
     """Open the Import dialog for a path, or else for the selected VM."""
-    from hvgui.gui.features.vms.import_vm.dialog import import_dialog
-
     open_in_steps(context, import_dialog(context, path, target, context.one_vm), OpenMode.BESIDE, ())
 
 
 def _open_from_template(context: CommandContext) -> None:
-    from hvgui.gui.features.vms.import_vm.dialog import open_from_template
-
     open_from_template(context)
 
 
@@ -87,7 +86,7 @@ EXPORT_COMMANDS = (
         VM_MENU,
         VM,
         "download",
-        run=opens("features.vms.import_export.export_dialog:export_vms", the_vms, place=OpenMode.BESIDE),
+        run=opens(lambda: export_vms, the_vms, place=OpenMode.BESIDE),
         objections=_why_not_export,
         explanation="Exports the configuration, virtual hard disks, snapshots and saved memory to a folder.",
     ),
@@ -99,7 +98,7 @@ COMMANDS = (
         "New virtual machine...",
         VM_MENU,
         icon="circle-plus",
-        run=opens("features.vms.import_export.new_vm_dialog:new_vm", place=OpenMode.BESIDE),
+        run=opens(lambda: new_vm, place=OpenMode.BESIDE),
         reason=lambda context: "" if context.has_lab else tr("Open a lab first."),
         changes=True,
         explanation="Creates a virtual machine with a disk and a network adapter, and starts it.",
@@ -129,56 +128,16 @@ COMMANDS = (
 )
 
 
-def _load_import_vm_job() -> type[ImportJob]:
-    from hvgui.gui.features.vms.import_vm.job import ImportJob
-
-    return ImportJob
-
-
-def _load_import_vm_words() -> SentWords[ImportJob]:
-    from hvgui.gui.features.vms.import_vm.answer import answer_of
-
-    return answer_of
-
-
-def _build_import_vm_dialog(job: ImportJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.vms.import_vm.dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-def _load_export_job() -> type[ExportJob]:
-    from hvgui.gui.features.vms.import_export.export_job import ExportJob
-
-    return ExportJob
-
-
-def _build_export_dialog(job: ExportJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.vms.import_export.export_dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
-def _load_new_vm_job() -> type[NewVmJob]:
-    from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmJob
-
-    return NewVmJob
-
-
-def _build_new_vm_dialog(job: NewVmJob, context: CommandContext) -> Steps:
-    from hvgui.gui.features.vms.import_export.new_vm_dialog import dialog_of_job
-
-    return dialog_of_job(job, context)
-
-
 JOB_KINDS = (
     JobKind(
         "ImportJob",
-        _load_import_vm_job,
-        _build_import_vm_dialog,
-        _load_import_vm_words,
+        lambda: ImportJob,
+        lambda job, context: build_import_vm_dialog(job, context),
+        lambda: answer_of,
         tasks=(TaskKind.IMPORT, TaskKind.CLONE),
     ),
-    JobKind("ExportJob", _load_export_job, _build_export_dialog),
-    JobKind("NewVmJob", _load_new_vm_job, _build_new_vm_dialog, tasks=(TaskKind.CREATE,)),
+    JobKind("ExportJob", lambda: ExportJob, lambda job, context: build_export_dialog(job, context)),
+    JobKind(
+        "NewVmJob", lambda: NewVmJob, lambda job, context: build_new_vm_dialog(job, context), tasks=(TaskKind.CREATE,)
+    ),
 )
