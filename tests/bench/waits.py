@@ -22,17 +22,20 @@ import argparse
 import json
 import os
 import resource
+import shutil
 import subprocess
 import sys
 import tempfile
 from fnmatch import fnmatch
 from pathlib import Path
 
+import psutil
+
 # Not as `tests.bench`, so that the other installation keeps its own hvgui.
 sys.path.insert(0, str(Path(__file__).parent))
 from waiting.guide_page import row_names, write_times
 from waiting.in_python import PYTHON, add_history, measure_python
-from waiting.in_window import START, WINDOW, measure_window
+from waiting.in_window import SAMPLE, START, WINDOW, measure_window
 from waiting.inputs import IMPORTED, LABS, commands, creation, inventory, table
 from waiting.rows import digest
 
@@ -40,6 +43,15 @@ USUAL = ("*/none", "*/sample", "*/cli/small", "*/tight", "*/python/large", "firs
 USUAL += ("migrate*/python/crowded", "add-disk/python/crowded", "what-happened/cli/crowded", "verify/cli/large")
 SLOW = ("maintenance/cli/tight", "maintenance/window/*", "maintenance/*/large", "capacity/*/large", "what-if/*/large")
 SLOW += ("capacity/cli/tight", "what-if/cli/tight", "capacity/window/*", "what-if/window/*", "*-busy-rest/*")
+SLOW += ("migrate-left-open/*",)
+PROGRAMS = {
+    "import": "from hvgui import Lab",
+    "example": """from hvgui import Lab
+lab = Lab.sample("medium-business-6", seed=7)
+move = lab.live_migrate("FILE01", to="HOST4")
+lab.run_until_idle()
+print(move.state, move.passes, move.blackout_seconds)""",
+}
 
 if __name__ == "__mp_main__":  # A worker of the window. With a low priority, it would starve on a busy computer.
     os.nice = lambda _increment: 0
@@ -53,6 +65,7 @@ class Installation:
             f"XDG_{part}_HOME": str(folder / "home") for part in ("CONFIG", "DATA", "STATE", "CACHE")
         }
         self.variables |= {"QT_QPA_PLATFORM": "offscreen", "OPENBLAS_NUM_THREADS": "1"}
+        self.variables.pop("PYTHONDONTWRITEBYTECODE", None)  # An installation has its bytecode.
 
     def run(self, *arguments: str, limit: int = 3600) -> tuple[int, str, float, float]:
         with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
@@ -65,6 +78,16 @@ class Installation:
             errors.seek(0)
             text = output.read() or errors.read()
             return child.returncode, text, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
+
+    def seconds_to_first_output(self, *arguments: str) -> float:
+        command = [self.python, *arguments]
+        with subprocess.Popen(command, cwd=self.folder, env=self.variables, stdout=subprocess.PIPE) as child:
+            child.stdout.read(1)
+            process = psutil.Process(child.pid)
+            processes = [process, *process.children(recursive=True)]
+            seconds = sum(sum(one.cpu_times()[:4]) for one in processes)
+            child.kill()
+        return seconds
 
     def prepare(self, lab: str, features: list[str]) -> None:
         if lab not in LABS:
@@ -85,9 +108,11 @@ class Installation:
     def measure(self, interface: str, lab: str, features: list[str]) -> list[list]:
         self.prepare(lab, features)
         first = features[0]
-        if interface == "cli" or first == "import":
+        if first == "capacity-first":
+            return [[first, self.seconds_to_first_output("-m", "hvgui", *commands(lab, self.seed)[first]), 0, "", ""]]
+        if interface == "cli" or first in PROGRAMS:
             arguments = ["--help"] if first == "help" else commands(lab, self.seed)[first] if lab in LABS else []
-            arguments = ["-m", "hvgui", *arguments] if arguments else ["-c", "from hvgui import Lab"]
+            arguments = ["-m", "hvgui", *arguments] if arguments else ["-c", PROGRAMS[first]]
             code, text, seconds, mb = self.run(*arguments, limit=self.limit)
             if code not in (0, 1):
                 return [
@@ -100,6 +125,8 @@ class Installation:
                 (self.folder / "window.hvlab").write_bytes((self.folder / f"{lab}.hvlab").read_bytes())
             text = self.run("-c", START, first, *opened)[1]
         else:
+            # Otherwise the window would offer to continue the sample of the last round.
+            shutil.rmtree(self.folder / "home", ignore_errors=True)
             text = self.run(__file__, "--limit", str(self.limit), "--inside", interface, lab, *features)[1]
         rows = [json.loads(line[4:]) for line in text.splitlines() if line.startswith("ROW ")]
         return rows + [[feature, None, 0, "", " ".join(text.split())[-160:]] for feature in features[len(rows) :]]
@@ -109,6 +136,7 @@ def turns() -> list[tuple[str, str, list[str]]]:
     """Return the interface, the lab and the features of each process."""
     found = [("cli", "none", ["help"]), ("python", "none", ["import"]), ("window", "none", ["start-page"])]
     found += [("python", "none", ["storm"]), ("window", "sample", ["first-screen"])]
+    found += [("python", "sample", ["example"]), *(("window", "sample", [feature]) for feature in SAMPLE)]
     for lab in LABS:
         found += [("cli", lab, [feature]) for feature in commands(lab, 0)]
         found += [("python", lab, PYTHON.split()), ("window", lab, ["first-screen"]), ("window", lab, WINDOW)]

@@ -62,6 +62,9 @@ STALL = "add-disks-stall"
 """The longest time for which Add disk for `_SEVERAL` VMs keeps the window from responding."""
 _SEVERAL = 50
 WINDOW = ["settle", *IDLE, *EDITED, STALL, *PAGES, "what-happened", "idle", "idle-migrate", *BUSY, "day"]
+SAMPLE = ["click-to-migrate", "first-import", "migrate-left-open"]
+"""In Medium business: from the click on its card to the color of Migrate, opened at once; the color of the first
+Import, once all is quiet; and a minute with Migrate open and the clock running."""
 _IDLE_SECONDS = 0.5
 """A program that uses less processor time in five seconds has nothing to do."""
 
@@ -81,15 +84,19 @@ class Window:
 
         from hvgui.gui.shell.application import Application, prepare
 
-        Path("window.hvlab").write_bytes(Path(f"{name}.hvlab").read_bytes())
         self.limit, self.workers, self.own_work = limit, {}, 0.0
         self.qt = QApplication([])
         prepare(self.qt)
         self.app = Application(self.qt)
         self.main = self.app.window
-        self.app.open_first("window.hvlab")
+        if name != "sample":
+            Path("window.hvlab").write_bytes(Path(f"{name}.hvlab").read_bytes())
+        self.app.open_first(None if name == "sample" else "window.hvlab")
         self.main.show()
         self.main.resize(1366, 728)
+        if name == "sample":
+            self.settle()
+            return
         while self.main.panes is None:
             self.wait(0.02)
         self.app.bridge.session.pause()
@@ -144,19 +151,24 @@ class Window:
     def dialogs(self) -> list:
         return [one for one in self.qt.topLevelWidgets() if one.isVisible() and hasattr(one, "reject")]
 
-    def reset(self, feature: str) -> None:
+    def select_vm(self) -> None:
         from hvgui.gui.model.objects import vm_ref
+
+        cluster = self.app.bridge.cluster
+        vms = (cluster.vms[vm] for vm in cluster.vms_on(min(cluster.nodes)))
+        self.ref = vm_ref(
+            min((vm for vm in vms if vm.memory_bytes >= 2 * GIB), key=lambda vm: (vm.memory_bytes, vm.id)).id
+        )
+        self.main.services.reveal(self.ref)
+
+    def reset(self, feature: str) -> None:
         from hvgui.requests.nodes.pause_and_drain import DrainNode
 
         for dialog in self.dialogs():
             dialog.reject()
         bridge = self.app.bridge
         cluster = bridge.cluster
-        vms = (cluster.vms[vm] for vm in cluster.vms_on(min(cluster.nodes)))
-        self.ref = vm_ref(
-            min((vm for vm in vms if vm.memory_bytes >= 2 * GIB), key=lambda vm: (vm.memory_bytes, vm.id)).id
-        )
-        self.main.services.reveal(self.ref)
+        self.select_vm()
         if feature.endswith("-busy") and not cluster.tasks:
             bridge.submit(DrainNode(max(cluster.nodes)))
             self.skip(3)
@@ -210,6 +222,35 @@ class Window:
         self.qt.eventDispatcher().awake.disconnect(note_turn)
         return max(later - earlier for earlier, later in pairwise(turns))
 
+    def click_sample(self) -> None:
+        from PySide6.QtWidgets import QAbstractButton
+
+        self.main.findChild(QAbstractButton, "welcome todays-business").click()
+        self.until(lambda: self.main.panes is not None)
+        self.select_vm()
+
+    def measure_in_sample(self, feature: str) -> float:
+        began = self.used()
+        if self.main.panes is None:
+            self.click_sample()
+        if feature == "click-to-migrate":
+            self.open("migrate", needs_verdict=True)
+            return self.used() - began
+        self.wait(2)  # A worker starts after a second.
+        self.app.bridge.session.pause()
+        self.reset(feature)
+        if feature == "first-import":
+            began = self.used()
+            self.open("import-vm", needs_verdict=True)
+            return self.used() - began
+        self.open("migrate", needs_verdict=True)
+        self.settle()
+        self.app.bridge.session.set_speed(1.0)
+        self.app.bridge.session.play()
+        began = self.used()
+        self.wait(60)
+        return self.used() - began
+
     def measure(self, feature: str) -> float:
         from hvgui.gui.model.objects import Kind, Ref
 
@@ -256,9 +297,10 @@ def measure_window(name: str, wanted: list[str], limit: int) -> None:
     import multiprocessing
 
     window = Window(name, limit)
+    measure = window.measure_in_sample if name == "sample" else window.measure
     for feature in wanted:
         try:
-            seconds, note = window.measure(feature), ""
+            seconds, note = measure(feature), ""
         except TimeoutError:
             seconds, note = limit, "over the limit"
         except NothingComesError:

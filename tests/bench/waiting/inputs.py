@@ -173,6 +173,7 @@ def commands(lab: str, seed: int) -> dict[str, list[str]]:
         "import-table": ["inventory", f"{lab}.csv", "-o", "out.hvlab", "--force", "--json"],
         "health": ["health", file, "--json"],
         "capacity": ["capacity", file, "--growth", "15", "--json"],
+        "capacity-first": ["capacity", file, "--growth", "15"],
         "what-if": ["whatif", file, "--json"],
         "maintenance": ["maintenance", file, "--json"],
         "balance": ["balance", file, "--json"],
