@@ -1,6 +1,8 @@
 """The layout of the source: matching names for requests and their handlers, and no import circles."""
 
 import graphlib
+import subprocess
+import sys
 
 import grimp
 import pytest
@@ -8,6 +10,7 @@ import pytest
 import hvgui.engine.run  # noqa: F401 - registers the handlers
 from hvgui.engine.state.agenda import HANDLERS
 from hvgui.requests.catalogue import REQUEST_TYPES
+from tests.harness.lazy_imports import needs_lazy_imports
 
 
 @pytest.fixture(scope="module")
@@ -42,3 +45,41 @@ def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) ->
     # `hvgui.Lab` is imported on first use, after the package itself is complete.
     order = graphlib.TopologicalSorter(imports | {"hvgui": imports["hvgui"] - {"hvgui.simulation"}})
     assert len(list(order.static_order())) == len(imports)
+
+
+_IMPORT_EAGERLY = """
+import importlib, pkgutil, sys
+if hasattr(sys, "lazy_modules"):
+    sys.set_lazy_imports_filter(lambda importer, _name, _members: not importer.startswith("hvgui"))
+import hvgui
+for module in pkgutil.walk_packages(hvgui.__path__, "hvgui."):
+    importlib.import_module(module.name)
+print(sum(name.startswith("hvgui") for name in sys.modules))
+"""
+
+
+@pytest.mark.thorough
+def test_every_module_can_be_imported_without_the_keyword_lazy(imports: dict[str, set[str]]) -> None:
+    """That also finds a lazy import of a name that doesn't exist."""
+    child = subprocess.run([sys.executable, "-c", _IMPORT_EAGERLY], capture_output=True, text=True, check=False)
+    assert child.returncode == 0, child.stderr
+    assert int(child.stdout) == len(imports)
+
+
+_MIGRATE = """
+import sys
+from hvgui import Lab
+lab = Lab.sample("medium-business-6")
+lab.live_migrate("FILE01", to="HOST4")
+lab.run_until_idle()
+print(*sys.modules)
+"""
+
+
+@pytest.mark.thorough
+@needs_lazy_imports
+def test_program_that_migrates_a_vm_loads_no_reports_and_no_runbooks() -> None:
+    child = subprocess.run([sys.executable, "-c", _MIGRATE], capture_output=True, text=True, check=True)
+    later = ("hvgui.lab.health.check", "hvgui.lab.maintenance.night", "hvgui.lab.capacity.report", "jinja2")
+    later += ("hvgui.exchange.runbook.guards", "hvgui.exchange.inventory.reading", "hvgui.gui", "hvgui.real_cluster")
+    assert [name for name in child.stdout.split() if name.startswith(later)] == []

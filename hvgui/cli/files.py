@@ -10,17 +10,17 @@ from msgspec.structs import replace
 from hvgui.cli.terminal import BadInputError, print_error
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.exchange.files.atomic_write import write_files_atomically, write_text_atomically
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.permissions import Privacy, is_public
 from hvgui.exchange.files.replacing import KeptFileError, check_replaceable, if_forced
 from hvgui.exchange.files.sqlite_files import is_recording
-from hvgui.exchange.inventory.comparing.summary import findings_of
-from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.file.opening import last_saved_world, write_new_lab
-from hvgui.lab.importing.post_import import ABOUT_RECORDING
 from hvgui.lab.messages.errors import LabError
-from hvgui.lab.scenarios.scenario import Scenario
+lazy from hvgui.exchange.files.atomic_write import write_files_atomically, write_text_atomically
+lazy from hvgui.exchange.inventory.comparing.summary import findings_of
+lazy from hvgui.lab.file.first_state import readings_of_lab
+lazy from hvgui.lab.importing.post_import import ABOUT_RECORDING
+lazy from hvgui.lab.scenarios.scenario import Scenario
 
 
 def check_output(path: Path, *, overwrite: bool) -> None:

@@ -5,9 +5,9 @@ from pathlib import Path
 
 from hvgui.cli.terminal import print_error
 from hvgui.exchange.recognition import FileKind, kind_of
-from hvgui.lab.importing.watched_past import with_watched_past
 from hvgui.simulation.errors import ScenarioWarning
 from hvgui.simulation.lab import Lab
+lazy from hvgui.lab.importing.watched_past import with_watched_past
 
 
 def load_lab(named: str) -> Lab:

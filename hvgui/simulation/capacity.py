@@ -29,7 +29,6 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.reports.capacity_report import capacity_html
-from hvgui.lab.batch.earlier_reading import add_earlier
 from hvgui.lab.capacity.options import capacity_options
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.health.accepted_causes import with_accepted_causes
@@ -40,6 +39,7 @@ from hvgui.simulation.arguments import as_path, as_size, as_string, as_vm_refere
 from hvgui.simulation.errors import WrongArgumentError
 from hvgui.simulation.records import Records, as_html, as_text
 from hvgui.simulation.saving import OwnFiles
+lazy from hvgui.lab.batch.earlier_reading import add_earlier
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -4,13 +4,13 @@ import hashlib
 from collections.abc import Mapping
 from pathlib import Path
 
-from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.files.replacing import KeptFileError, any_file
-from hvgui.exchange.reports.runbook_report import runbook_files
 from hvgui.exchange.runbook.core.plan import Runbook
 from hvgui.simulation.arguments import as_flag
 from hvgui.simulation.errors import NotReplacedError
+lazy from hvgui.exchange.files.atomic_write import write_files_atomically
+lazy from hvgui.exchange.reports.runbook_report import runbook_files
 
 NOT_WRITTEN_HERE = "it already exists. Use another name, or force=True to replace it"
 

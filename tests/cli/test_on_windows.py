@@ -9,6 +9,7 @@ import pytest
 
 from hvgui.cli import main, terminal
 from hvgui.exchange.inventory.collector import find_powershell
+from tests.harness.lazy_imports import needs_lazy_imports
 
 
 @pytest.mark.parametrize(("arguments", "code"), [([], 2), (["--smoke"], 1)])
@@ -46,6 +47,7 @@ def test_invalid_file_name_is_not_reported_as_in_use(tmp_path, capsys):
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_smoke_test_names_a_missing_part():
     code = "import sys; sys.modules['sqlite3'] = None; from hvgui.cli import main; sys.exit(main(['--smoke']))"
     ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, timeout=120, check=False)

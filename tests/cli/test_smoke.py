@@ -11,6 +11,7 @@ import pytest
 import hvgui
 from hvgui import cli, shipped
 from hvgui.gui.shell.smoke_test import check_self_test_is_installed
+from tests.harness.lazy_imports import needs_lazy_imports
 
 ROOT = Path(hvgui.__file__).parents[1]
 
@@ -75,7 +76,7 @@ NO_PROCESS = (
         (LACKS_SAMPLES, "This installation of hvgui lacks its file"),
         (IS_REFUSED, "The live migration of FS01 failed: not today"),
         (NO_PROCESS, "Forecasts don't run in a separate process"),
-        ("sys.modules['pyqtgraph'] = None", "pyqtgraph"),
+        pytest.param("sys.modules['pyqtgraph'] = None", "pyqtgraph", marks=needs_lazy_imports),
     ],
 )
 def test_failure_gives_a_clear_error(tmp_path: Path, code: str, sentence: str) -> None:

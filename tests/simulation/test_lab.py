@@ -20,6 +20,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.simulation.figures import MetricsRecorder
+from tests.harness.lazy_imports import needs_lazy_imports
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -29,6 +30,7 @@ def lab() -> Lab:
     return Lab.sample("article-lab", seed=7)
 
 
+@needs_lazy_imports
 def test_import_loads_neither_numpy_nor_qt() -> None:
     code = "import sys, hvgui; print([name for name in ('numpy', 'PySide6', 'msgspec') if name in sys.modules])"
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout == "[]\n"

@@ -11,8 +11,8 @@ from hvgui.cli.loading import load_with_past
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
-from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.messages.errors import LabError
+lazy from hvgui.exchange.inventory.format.powershell_json import InventoryError
 
 _KEYS = ("verdict", "rating", "remarks", "today", "room", "resources", "options", "oversized", "licenses", "rests_on")
 

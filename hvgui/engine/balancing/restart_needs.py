@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
+lazy from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
 
 class RestartTables(NamedTuple):

@@ -36,7 +36,9 @@ from hvgui.engine.cluster_service import offline_vms, restart, retries
 from hvgui.engine.cluster_service.group_sets import StartOrder
 from hvgui.engine.cluster_service.preemption import Preemption, requeue_preempted
 from hvgui.engine.state import record_updates
-from hvgui.requests.failover_rules.placement import (
+from hvgui.requests.failover_rules.preemption import RoomOutcome
+from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
+lazy from hvgui.requests.failover_rules.placement import (
     Placement,
     by_importance,
     largest_part,
@@ -44,8 +46,6 @@ from hvgui.requests.failover_rules.placement import (
     place,
     reason_for,
 )
-from hvgui.requests.failover_rules.preemption import RoomOutcome
-from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -13,6 +13,7 @@ from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.precedence import RankedWork, clear_the_way
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 
@@ -104,7 +105,7 @@ def _opening(source: Any, place: OpenMode, parent: QWidget) -> Steps:
     dialog.activateWindow()
 
 
-class DialogAssembly(QObject):
+class DialogAssembly(RankedWork):
     """Runs `Steps` in separate turns of the event loop, so that the window keeps moving.
 
     A key press or a click runs the remaining steps at once, so that input never meets a window whose dialog is yet to
@@ -123,10 +124,16 @@ class DialogAssembly(QObject):
         self._is_in_step = False
         self._slices = Slices("build a dialog", self, steps=1)
 
+    @property
+    def is_awaited(self) -> bool:
+        """Whether it has steps left."""
+        return self in _UNFINISHED
+
     def begin(self, steps: Steps) -> None:
         """Run the first step, or all of them."""
         bridge = self._context.bridge
         finish_assemblies()
+        clear_the_way()
         _UNFINISHED.add(self)
         self._slices.begin(self._run(steps))
         if bridge is None or not Pacing.is_on:

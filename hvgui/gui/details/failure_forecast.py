@@ -222,7 +222,13 @@ class FailureForecast(QObject):
         self.latest = FailureText(Rating.UNKNOWN, "", "")
         """The last result of `of`."""
         self._query = LiveQuery(
-            "ask about a failure", cluster_view.bridge, self, self._ask, debounce_ms=_DELAY_MS, depends_on=self._states
+            "ask about a failure",
+            cluster_view.bridge,
+            self,
+            self._ask,
+            debounce_ms=_DELAY_MS,
+            depends_on=self._states,
+            is_background=True,
         )
         self._query.outdated.connect(self._on_outdated)
         self._query.answered.connect(self._on_result)

@@ -35,7 +35,6 @@ from hvgui.gui.details.status_line_jobs import line_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import is_pending, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
-from hvgui.gui.model.remaining_troubles import remaining_troubles
 from hvgui.gui.model.shown_incidents import CachedIncident
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
@@ -43,6 +42,7 @@ from hvgui.lab.incidents.incident_log import is_restarting
 from hvgui.lab.incidents.tracked_incidents import Outage
 from hvgui.requests.checks.storage.storage_checks import storage_pause_seconds
 from hvgui.requests.verdicts.network_statements import without_network
+lazy from hvgui.gui.model.remaining_troubles import remaining_troubles
 
 _MAX_REPAIRS = 2
 _GROUPS = {Kind.NODES: Kind.NODE, Kind.STORAGE: Kind.SAN, Kind.VOLUMES: Kind.VOLUME, Kind.NETWORKS: Kind.NETWORK}

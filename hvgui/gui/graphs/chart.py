@@ -38,7 +38,6 @@ from hvgui.gui.graphs.chart_parts.time_axis import TimeAxis, TimeSpan, fitted, m
 from hvgui.gui.graphs.chart_parts.zoom_note import ZoomNote
 from hvgui.gui.graphs.chart_parts.zoomed_lines import ZoomedLines, cut_to
 from hvgui.gui.graphs.exporting.export import copy_picture
-from hvgui.gui.graphs.exporting.graph_menu import graph_menu
 from hvgui.gui.graphs.graph import Graph, GraphTable
 from hvgui.gui.graphs.plotting.plot import ChartStyle, Drawing, Plot, as_steps, value_at
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, GAP_SECONDS, Line, decimate, gap_moments, with_breaks
@@ -48,6 +47,7 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.announcer import is_screen_reader_on
 from hvgui.gui.widgets.controls import enable_unless, hbox, vbox
+lazy from hvgui.gui.graphs.exporting.graph_menu import graph_menu
 
 _PIXELS_PER_TICK = 76
 _PIXELS_PER_ROW = 17

@@ -50,7 +50,7 @@ from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.incidents.incident_log import IncidentLog, is_restarting
 from hvgui.lab.incidents.tracked_incidents import Incident, Outage
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
-from hvgui.requests.verdicts.assessment import assess
+lazy from hvgui.requests.verdicts.assessment import assess
 
 REFRESH_MS = 200
 _UNSEEN_REFRESH_MS = 5_000
@@ -533,6 +533,7 @@ class Incidents(QObject):
             self._ask_for_milestones,
             debounce_ms=0,
             depends_on=self._waiting_periods,
+            is_background=True,
         )
         self._question.outdated.connect(self._forget_milestones)
         self._question.answered.connect(self._keep_milestones)

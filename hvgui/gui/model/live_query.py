@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, QTimer, Signal
 
+from hvgui.gui.model.scheduling.precedence import RankedWork, clear_the_way, is_user_waiting
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
@@ -16,6 +17,9 @@ DEBOUNCE_MS = 150
 _RETRY_MS = 500
 _MAX_RETRIES = 3
 _POLL_MS = 15
+_GIVE_WAY_MS = 100
+MAX_TIMES_GIVING_WAY = 100
+"""After about ten seconds, a background question is sent anyway, so that a long answer doesn't leave others stale."""
 
 Send = Callable[[], Future[Any]]
 """Starts calculating an answer."""
@@ -29,7 +33,7 @@ def user_changes(bridge: Bridge | None) -> object:
     return timeline.commands[-1:], timeline.undo_title, timeline.redo_title, timeline.branch, timeline.looking_at_ns
 
 
-class LiveQuery(QObject):
+class LiveQuery(RankedWork):
     """A question that is asked again after each change by the user, for as long as its answer is wanted.
 
     There is one rule for stale answers: an answer to an earlier question, or to the lab as it was before a change, is
@@ -52,6 +56,7 @@ class LiveQuery(QObject):
         *,
         debounce_ms: int = DEBOUNCE_MS,
         depends_on: Callable[[], object] = tuple,
+        is_background: bool = False,
     ) -> None:
         """`bridge`: None for a question that isn't about an open lab.
 
@@ -66,6 +71,9 @@ class LiveQuery(QObject):
         self.asked_ns = 0
         """The simulated time at which it was last sent."""
         self.debounce_ms = debounce_ms
+        self.is_background = is_background
+        """Whether the window asks by itself. The question then gives way to those that the user is waiting for."""
+        self._times_given_way = 0
         self._bridge = bridge
         self._send = send
         self._depends_on = depends_on
@@ -95,6 +103,26 @@ class LiveQuery(QObject):
     def is_busy(self) -> bool:
         """Whether an answer is on its way. A refresh that isn't due yet doesn't count."""
         return self.is_sent or (self._timer.isActive() and not self.is_current)
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether the user has asked, and has no answer yet."""
+        return not self.is_background and not self.is_current and self.is_busy
+
+    def give_way(self) -> None:
+        """Take back a background question that is being calculated, and send it again later."""
+        if self.is_sent and self._may_wait:
+            self._drop()
+            self._wait_for_user()
+
+    @property
+    def _may_wait(self) -> bool:
+        return self.is_background and self._times_given_way < MAX_TIMES_GIVING_WAY
+
+    def _wait_for_user(self) -> None:
+        self._times_given_way += 1
+        self._is_due = True
+        self._timer.start(_GIVE_WAY_MS)
 
     def watch(self, *, is_wanted: bool) -> None:
         """Say whether the answer is on screen. What isn't shown isn't calculated."""
@@ -179,6 +207,11 @@ class LiveQuery(QObject):
     def _send_if_due(self) -> None:
         if not (self._is_wanted and self._is_due) or self.is_sent or self._send is None:
             return
+        if self._may_wait and is_user_waiting():
+            self._wait_for_user()
+            return
+        if not (self.is_background or self.is_current):
+            clear_the_way()
         self._timer.stop()
         self._is_due = self.has_changed = False
         self._asked_about = (self._depends_on(),)
@@ -209,6 +242,7 @@ class LiveQuery(QObject):
         if answer is not self._pending:
             return
         self._pending = None
+        self._times_given_way = 0
         if answer.cancelled() and self._retries < _MAX_RETRIES:
             # A question of another window has replaced this one.
             self._retries += 1

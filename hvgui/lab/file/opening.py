@@ -16,13 +16,13 @@ from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder, World
 from hvgui.exchange.files.replacing import Replaceable, no_file
 from hvgui.lab.file import branches
-from hvgui.lab.file.autosave import Autosave, create_lab_file
-from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.own_labs import digest_of
 from hvgui.lab.file.reading import LoggedRequest, RestorePoint, read_lab, restore_world
 from hvgui.lab.file.recalculation import world_at
-from hvgui.lab.file.temporary_files import atomic_lab_write
 from hvgui.lab.messages.errors import DamagedLabError
+lazy from hvgui.lab.file.autosave import Autosave, create_lab_file
+lazy from hvgui.lab.file.lab_file import LabFile
+lazy from hvgui.lab.file.temporary_files import atomic_lab_write
 
 
 def resume_world(kept: RestorePoint, path: Path) -> tuple[World, RestorePoint]:

@@ -7,8 +7,8 @@ from pathlib import Path
 import msgspec
 
 from hvgui.lab.file.reading import open_for_reading
-from hvgui.lab.file.schema import file_exists
 from hvgui.lab.messages.errors import LabError
+lazy from hvgui.lab.file.schema import file_exists
 
 _WHAT_A_USER_CHANGES = (
     "SELECT key, value FROM lab WHERE key IN ('id', 'name', 'branch', 'arrangement') ORDER BY key",

@@ -7,11 +7,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import AcceptedCauses, CapacityQuestion
 from hvgui.cluster.results.severity import Urgency
-from hvgui.lab.health.check import findings_of
-from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.findings.parts import CRITICAL, vms_of
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.health.risks import accepted_note
+lazy from hvgui.lab.health.check import findings_of
+lazy from hvgui.lab.health.evidence import HealthEvidence
 
 
 def with_accepted_causes(

@@ -2,7 +2,7 @@
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.lab.findings.real_cluster import real_cluster
-from hvgui.lab.health.check import first_look
+lazy from hvgui.lab.health.check import first_look
 
 
 def lab_caveat(cluster: Cluster) -> str:

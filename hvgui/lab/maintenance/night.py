@@ -29,14 +29,14 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
-from hvgui.lab.maintenance.findings import findings_of
-from hvgui.lab.maintenance.findings_of_all_runs import with_runs
-from hvgui.lab.maintenance.side_effects import SideEffectWatch
 from hvgui.lab.maintenance.watching import SimulationWatch
 from hvgui.lab.what_if.trial import Pause
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import node_name
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
+lazy from hvgui.lab.maintenance.findings import findings_of
+lazy from hvgui.lab.maintenance.findings_of_all_runs import with_runs
+lazy from hvgui.lab.maintenance.side_effects import SideEffectWatch
 
 Job = Callable[[World, Pause], Any]
 """Work for another process. It gets the world at the window's start, and must not change it."""

@@ -6,8 +6,8 @@ from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Simulated
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import PlanError, filled_in, window_of
 from hvgui.lab.maintenance.night import Tried, run_night, steps_of_night, world_at_start
-from hvgui.lab.maintenance.risks import risk_findings, risks_of
 from hvgui.lab.what_if.trial import Pause
+lazy from hvgui.lab.maintenance.risks import risk_findings, risks_of
 
 MAX_VMS_OF_NIGHT = 600
 """A patch night moves every VM twice. With more VMs, that is left to Plan maintenance."""

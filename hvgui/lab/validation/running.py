@@ -22,7 +22,6 @@ from hvgui.cluster.results.validation import (
 from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.ids import LunId
 from hvgui.engine.state.world import World
-from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.reports.validation_report import validation_html_pieces
@@ -43,6 +42,7 @@ from hvgui.lab.validation.shared_findings import with_findings_of_health
 from hvgui.lab.validation.unknowns import UnknownFact
 from hvgui.lab.workers.pacing import wall_time
 from hvgui.requests.health.report import HealthFinding
+lazy from hvgui.exchange.files.atomic_write import write_text_atomically
 
 MAX_FINDINGS = 200
 """Maximum per test. Further findings are only counted."""

@@ -11,6 +11,7 @@ from concurrent.futures import Executor, Future
 from concurrent.futures.process import BrokenProcessPool
 from functools import partial
 from typing import Any, NamedTuple
+from weakref import WeakSet
 
 
 class _Work(NamedTuple):
@@ -26,7 +27,8 @@ class ChoosingExecutor(Executor):
         self._workers = workers
         self._lock = threading.Lock()
         self._started: set[Executor] = set()
-        self._busy: set[Executor] = set()
+        self._busy: dict[Executor, Future[Any]] = {}
+        self._brief: WeakSet[Future[Any]] = WeakSet()
         self._waiting: deque[_Work] = deque()
         self._is_shut_down = False
 
@@ -37,6 +39,11 @@ class ChoosingExecutor(Executor):
     def submit_to_first[T](self, call: Callable[[], T]) -> Future[T]:
         """Like `submit`, for work that the first worker should get if it's idle."""
         return self._enqueue(call, wants_first=True)
+
+    def expect_end(self, answer: Future[Any]) -> None:
+        """Note that some work ends sooner than another process would start, so that the next work waits for it."""
+        with self._lock:
+            self._brief.add(answer)
 
     def _enqueue[T](self, call: Callable[[], T], *, wants_first: bool) -> Future[T]:
         answer: Future[T] = Future()
@@ -75,14 +82,18 @@ class ChoosingExecutor(Executor):
     def _take_next(self) -> tuple[Executor, _Work] | None:
         with self._lock:
             idle = [worker for worker in self._workers if worker not in self._busy]
-            while idle and self._waiting:
+            while idle and self._waiting and not self._is_worth_waiting(idle):
                 work = self._waiting.popleft()
                 if work.answer.set_running_or_notify_cancel():
                     worker = self._choose(idle, work)
                     self._started.add(worker)
-                    self._busy.add(worker)
+                    self._busy[worker] = work.answer
                     return worker, work
         return None
+
+    def _is_worth_waiting(self, idle: Sequence[Executor]) -> bool:
+        soon_idle = sum(answer in self._brief for answer in self._busy.values())
+        return self._started.isdisjoint(idle) and len(self._waiting) <= soon_idle
 
     def _choose(self, idle: Sequence[Executor], work: _Work) -> Executor:
         """Keeping the first worker free isn't worth another process."""
@@ -104,4 +115,4 @@ class ChoosingExecutor(Executor):
 
     def _mark_idle(self, worker: Executor) -> None:
         with self._lock:
-            self._busy.discard(worker)
+            self._busy.pop(worker, None)

@@ -16,7 +16,6 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
-from hvgui.requests.checks.setting_warnings import saved_by_drains_warnings, with_record
 from hvgui.requests.core.entered_values import (
     confirmed_keys,
     values_to_write,
@@ -41,6 +40,7 @@ from hvgui.requests.core.powershell import (
 )
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
+lazy from hvgui.requests.checks.setting_warnings import saved_by_drains_warnings, with_record
 
 _DAY_HOURS = 24
 _NOT_SET = 4_294_967_295

@@ -12,12 +12,12 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.checks.migration.host_needs import binding_device, binding_files, need_problems
-from hvgui.requests.checks.vms.new_vm_checks import taken_roles
 from hvgui.requests.checks.vms.start_checks import switch_problems
 from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.powershell import comment, get_vm, is_2012, quoted, quoted_pattern, steps
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import node_name, vm_name
+lazy from hvgui.requests.checks.vms.new_vm_checks import taken_roles
 
 
 class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available"):

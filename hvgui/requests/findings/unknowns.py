@@ -22,9 +22,9 @@ from hvgui.requests.core.needs import JobBlindSpot, Needs, UnreadFact
 from hvgui.requests.core.problems import NOT_READ, Problem, capitalized
 from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.findings.action_needs import needs_of
-from hvgui.requests.findings.blind_spots import blind_spots_of, logged_errors_of, subjects_of
 from hvgui.requests.findings.missing_facts import MissingFact, is_deciding, missing_facts
 from hvgui.requests.findings.request_facts import needs_of_request
+lazy from hvgui.requests.findings.blind_spots import blind_spots_of, logged_errors_of, subjects_of
 
 _TOPIC_TOLD_BY = {
     "switch-not-read": Topic.SWITCHES,

@@ -43,7 +43,6 @@ from hvgui.requests.checks.storage.space_checks import (
     unread_memory_file_warnings,
 )
 from hvgui.requests.checks.storage.storage_checks import joint_save_problems, save_room_problems, slow_storage_problems
-from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
 from hvgui.requests.checks.vms.role_checks import role_move_warnings, role_start_warnings
 from hvgui.requests.checks.vms.start_checks import start_problems
 from hvgui.requests.checks.vms.vm_feature_warnings import SHUTDOWN_FACTS, resume_warnings, shutdown_warnings
@@ -52,6 +51,7 @@ from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, st
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.vms.lifecycle import StartVm
+lazy from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
 
 _SAVE = 1
 _SHUT_DOWN = 2

@@ -11,10 +11,10 @@ from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import MIB
 from hvgui.requests.bases import JoinedRequest
-from hvgui.requests.checks.setting_warnings import saved_by_drains_warnings, with_record
 from hvgui.requests.core.azure_arc import network_atc_problems
 from hvgui.requests.core.powershell import NOTHING, comment, quoted_list, steps, stop_if
 from hvgui.requests.core.problems import Problem, blockers, warning
+lazy from hvgui.requests.checks.setting_warnings import saved_by_drains_warnings, with_record
 
 MAX_AT_ONCE = 1000
 MAX_PRIORITY = 3001

@@ -19,7 +19,6 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.checks.migration.host_rules import older_version
 from hvgui.requests.checks.migration.migration_checks import inner_switch_problems
-from hvgui.requests.checks.vms.new_vm_checks import no_mac
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import VM_STATE, Facts
 from hvgui.requests.core.powershell import (
@@ -37,6 +36,7 @@ from hvgui.requests.core.powershell import (
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_name, node_names, vm_name
 from hvgui.requests.core.state_remedies import how_to_turn_off
+lazy from hvgui.requests.checks.vms.new_vm_checks import no_mac
 
 LEGACY_ADAPTERS = 4
 """The maximum of legacy adapters per VM."""

@@ -40,7 +40,6 @@ from hvgui.requests.checks.disks.needed_files import (
 from hvgui.requests.checks.storage.space_checks import (
     unread_disks_warnings,
 )
-from hvgui.requests.checks.storage.volume_choice import local_destination
 from hvgui.requests.core.asked_folders import with_folders_asked
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import VM_STATE, VM_STATE_AND_ROLE, Facts, Needs
@@ -64,9 +63,10 @@ from hvgui.requests.core.powershell import (
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
-from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 from hvgui.requests.storage.add_disk_needs import ADD_DISK_FACTS
 from hvgui.requests.storage.guest_disks import guest_problems
+lazy from hvgui.requests.checks.storage.volume_choice import local_destination
+lazy from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 
 _REMOVE_FORMER_DISK = (
     f"$file = $args[0]; if (-not ({HAS_FILE})) "

@@ -50,7 +50,6 @@ from hvgui.requests.checks.storage.space_checks import (
     unread_growth_warnings,
 )
 from hvgui.requests.checks.storage.storage_checks import lost_disk
-from hvgui.requests.checks.storage.volume_choice import volume_option
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.needs import Facts, UnreadFact, gap_of_vm
@@ -68,6 +67,7 @@ from hvgui.requests.core.powershell import (
 from hvgui.requests.core.problems import NOT_READ, Problem, blockers, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.storage.disks import HardwareRequest
+lazy from hvgui.requests.checks.storage.volume_choice import volume_option
 
 _EXTENSIBLE = ("NTFS", "ReFS")
 

@@ -44,10 +44,6 @@ from hvgui.requests.checks.storage.storage_checks import (
     slow_storage_problems,
     without_room,
 )
-from hvgui.requests.checks.vms.automatic_checkpoints import (
-    lost_checkpoint_warnings,
-    stop_merge_warnings,
-)
 from hvgui.requests.checks.vms.role_checks import role_start_warnings, started_with, starts_through_role
 from hvgui.requests.checks.vms.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.vms.vm_feature_warnings import (
@@ -71,6 +67,10 @@ from hvgui.requests.core.problems import UNSAVED_WORK, Problem, blockers, busy_p
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.core.traits import VmStop
+lazy from hvgui.requests.checks.vms.automatic_checkpoints import (
+    lost_checkpoint_warnings,
+    stop_merge_warnings,
+)
 
 INTERRUPTS_SHUTDOWN = "interrupts-shutdown"
 _TRANSITIONAL_STATES = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)

@@ -15,7 +15,6 @@ from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.memory.memory_checks import rounded_settings
-from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
 from hvgui.requests.checks.vms.vm_feature_warnings import silence_warnings
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.guesses import obstacles, unless_guessed
@@ -27,6 +26,7 @@ from hvgui.requests.findings.request_warnings import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.restart_steps import Restart, after_shutdown, put_with_file, turned_off
+lazy from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
 
 
 class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):

@@ -22,6 +22,7 @@ from hvgui.real_cluster.following.session import WAITING_FOR_REPORT, FollowedSes
 from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.requests.nodes.failures import PowerOnNode
+from tests.harness.lazy_imports import needs_lazy_imports
 from tests.harness.long_form import short_or_long
 from tests.harness.real_cluster.mornings import NO_ANSWER, LoggedSource, Mornings, few_vms
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer
@@ -252,6 +253,7 @@ def test_follower_waits_for_a_report_and_keeps_its_clock(mornings: Mornings) -> 
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_kill_loses_neither_the_reading_nor_its_news(mornings: Mornings, mail: MailServer, tmp_path: Path) -> None:
     program = (
         "import os, sys; from hvgui.cli import main; from hvgui.exchange.delivery.recipients import Recipient\n"

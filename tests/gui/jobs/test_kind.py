@@ -15,6 +15,7 @@ from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.menus.all_commands import JOB_KINDS
+from tests.harness.lazy_imports import needs_lazy_imports
 from tests.harness.window.played_lab import TASK, PlainJob
 
 _LOAD_MENUS_AND_PANES = """
@@ -27,6 +28,7 @@ assert "hvgui.gui.jobs.job" not in sys.modules
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_menus_and_panes_import_no_job():
     child = subprocess.run([sys.executable, "-c", _LOAD_MENUS_AND_PANES], capture_output=True, text=True, check=False)
     assert child.returncode == 0, child.stderr

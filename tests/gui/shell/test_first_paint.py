@@ -23,6 +23,7 @@ from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
+from tests.harness.lazy_imports import needs_lazy_imports
 
 _HEAVY = {"jinja2", "logging.handlers", "msgspec", "numpy", "platformdirs", "pyqtgraph", "socket", "sqlite3", "tomllib"}
 _MAX_OWN_MODULES = 55
@@ -60,6 +61,7 @@ print(max(steps), "numpy" in sys.modules, builtins.__import__.__name__)
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_few_modules_are_imported_before_the_first_paint_and_in_each_step_after_it(tmp_path: Path) -> None:
     home = {name: str(tmp_path) for name in ("XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "HOME")}
     child = subprocess.run(
@@ -161,6 +163,7 @@ def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_befor
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_lab_opens_without_the_modules_of_its_long_questions_and_of_following() -> None:
     code = "import sys, hvgui.lab.running.session, hvgui.gui.shell.panes.lab_panes; print(*sys.modules)"
     child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
@@ -176,6 +179,7 @@ def test_lab_opens_without_the_modules_of_its_long_questions_and_of_following() 
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_the_overview_does_not_wait_for_pyqtgraph() -> None:
     code = "import sys, hvgui.gui.features.overview.tab; print('pyqtgraph' in sys.modules)"
     child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
@@ -203,6 +207,7 @@ print("pyqtgraph" in sys.modules, all(one.thread() is application.thread() for o
 
 @pytest.mark.thorough
 @pytest.mark.release
+@needs_lazy_imports
 def test_preloading_imports_pyqtgraph_later_and_leaves_no_object_on_another_thread() -> None:
     child = subprocess.run([sys.executable, "-c", _PRELOAD], capture_output=True, text=True, check=True, timeout=120)
     assert child.stdout.split() == ["False", "True", "True"]

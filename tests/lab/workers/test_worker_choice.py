@@ -7,6 +7,7 @@ from concurrent.futures.process import BrokenProcessPool
 import pytest
 
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
+from hvgui.lab.workers.process_pool import WorkerPool
 from hvgui.lab.workers.worker_choice import ChoosingExecutor
 from tests.harness.answers.slow_questions import process_id
 
@@ -91,3 +92,32 @@ def test_previews_have_one_process_and_other_questions_the_other() -> None:
 
     assert len(previews) == len(others) == 1
     assert previews != others
+
+
+def test_work_waits_for_a_worker_that_is_about_to_be_idle_instead_of_starting_a_process() -> None:
+    first, second = Worker(), Worker()
+    executor = ChoosingExecutor([first, second])
+    executor.expect_end(executor.submit(str, "warm up"))
+    executor.submit_to_first(lambda: "preview")
+    assert second.work == []
+    first.finish()
+    executor.submit(str, "health")
+
+    assert [call() for call, _ in first.work] == ["warm up", "preview"]
+    assert [call() for call, _ in second.work] == ["health"]
+
+
+@pytest.mark.parametrize("first_work", ["warm-up", "canceled", "wanted"])
+def test_pool_starts_a_second_process_only_beside_work_that_is_wanted(first_work: str) -> None:
+    first, second = Worker(), Worker()
+    pool = WorkerPool(2, chooses_workers=True)
+    pool._executor = ChoosingExecutor([first, second])
+    if first_work == "warm-up":
+        pool.warm_up(str)
+    else:
+        calculation = pool.calculate(str)
+    if first_work == "canceled":
+        calculation.future.cancel()
+    pool.calculate(str, wants_first=True)
+
+    assert len(second.work) == (first_work == "wanted")

@@ -11,10 +11,10 @@ from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state.agenda import HANDLERS, handles
 from hvgui.engine.state.procedure import keep
 from hvgui.requests.checks.migration.host_rules import affinity_companions
-from hvgui.requests.checks.nodes.maintenance_checks import is_protected
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+lazy from hvgui.requests.checks.nodes.maintenance_checks import is_protected
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -108,6 +108,7 @@ class LabCards(CardsView):
             self._ask_for_landings,
             debounce_ms=_DELAY_MS,
             depends_on=self._node_states,
+            is_background=True,
         )
         self._query.outdated.connect(self.forget_landings)
         self._query.answered.connect(self._show_landings)

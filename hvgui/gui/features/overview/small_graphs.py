@@ -222,7 +222,7 @@ class ClusterTotals(QObject):
         self._cut_off: dict[VmId, int] = {}
         self._sent_bytes = 0
         self._sent_since_ns = bridge.time_ns
-        self._reader = LiveQuery("read totals", bridge, self, self._read, debounce_ms=_DELAY_MS)
+        self._reader = LiveQuery("read totals", bridge, self, self._read, debounce_ms=_DELAY_MS, is_background=True)
         self._reader.answered.connect(self._on_history_read)
         self._restart()
         bridge.frame_arrived.connect(self._on_frame)

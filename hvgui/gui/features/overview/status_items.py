@@ -23,9 +23,9 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.question_thread import GiveWay
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
-from hvgui.requests.verdicts import assessment
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.node_statements import cpu_shares_of
+lazy from hvgui.requests.verdicts import assessment
 
 _ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.UNKNOWN, Rating.GOOD)
 """The end of the line may be collapsed, so good news must never come before bad news."""

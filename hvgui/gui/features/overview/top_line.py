@@ -57,7 +57,9 @@ class StatusItemRow(QWidget):
         self._more = self._button("more verdicts")
         self._shown = 0
         self._answer: Future[tuple[StatusItem, ...]] = Future()
-        self._query = LiveQuery("assess cluster", cluster_view.bridge, self, self._ask, debounce_ms=_SOON_MS)
+        self._query = LiveQuery(
+            "assess cluster", cluster_view.bridge, self, self._ask, debounce_ms=_SOON_MS, is_background=True
+        )
         self._query.answered.connect(self._on_assessed)
         self._query.failed.connect(self._on_failure)
         self._states = cluster_view.states.copy()

@@ -12,7 +12,6 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.exporting.graph_menu import fill_graph_menu
 from hvgui.gui.graphs.pages.chart_gallery import ChartGallery
 from hvgui.gui.graphs.pages.choices import graph_choices_of
 from hvgui.gui.graphs.plotting.plot import ChartStyle
@@ -24,6 +23,7 @@ from hvgui.gui.style.seen import is_behind_dialog, is_seen
 from hvgui.gui.style.settings import remember, remembered_number
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox, with_name
+lazy from hvgui.gui.graphs.exporting.graph_menu import fill_graph_menu
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -7,8 +7,8 @@ from PySide6.QtWidgets import QWidget
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.exporting.export import copy_picture
-from hvgui.gui.graphs.exporting.graph_menu import graph_menu
 from hvgui.gui.graphs.graph import Graph
+lazy from hvgui.gui.graphs.exporting.graph_menu import graph_menu
 
 
 class PaintedGraph(Graph, PaintedChart):

@@ -17,10 +17,10 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.style.translate import tr
 from hvgui.lab.drafts.draft import ALREADY_SO_CODES, Draft
 from hvgui.lab.forecasts.answers.finding_remarks import caveats_of
-from hvgui.lab.forecasts.answers.job_caveats import untried_harm
 from hvgui.lab.forecasts.answers.left_out import with_left_out
 from hvgui.lab.forecasts.judge import judge
 from hvgui.requests.core.problems import blockers
+lazy from hvgui.lab.forecasts.answers.job_caveats import untried_harm
 
 
 def draft_answer(job: Job[Any], words: Brief, notes: Iterable[str] = (), reasons: Iterable[str] = ()) -> Brief:

@@ -49,7 +49,7 @@ def _importing_module(module: str, begun: set[str]) -> Iterator[None]:
     for one in _imports_of(module):
         if not one.is_lazy:
             yield from _importing(one, begun)
-    importlib.import_module(module)
+    importlib.import_module(module)  # noqa: TID251  an import statement has named it
     yield
 
 

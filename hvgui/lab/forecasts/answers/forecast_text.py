@@ -15,7 +15,6 @@ from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_forecast_seconds, format_seconds
 from hvgui.lab.forecasts.answers.checkpoint_time import is_checkpoint_time_unknown
 from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
-from hvgui.lab.forecasts.sizes.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
@@ -23,6 +22,7 @@ from hvgui.requests.migration.move_outcomes import notes_on_parts
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+lazy from hvgui.lab.forecasts.sizes.vms import snapshot_forecast_text
 
 SAME_SHARE = 0.15
 """A range narrower than this share of its midpoint is shown as a single value."""

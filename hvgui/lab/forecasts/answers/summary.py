@@ -20,7 +20,6 @@ from hvgui.lab.forecasts.answers.finding_remarks import (
     with_rating_of_failure,
 )
 from hvgui.lab.forecasts.answers.forecast_rating import rate_forecast
-from hvgui.lab.forecasts.answers.forecast_text import describe_forecast
 from hvgui.lab.forecasts.answers.guessed_times import MODEL_SHARE, doubt_of, real_blackout, with_time_range
 from hvgui.lab.forecasts.nodes.cluster_wide import (
     ClusterForecast,
@@ -28,6 +27,7 @@ from hvgui.lab.forecasts.nodes.cluster_wide import (
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
 from hvgui.requests.core.problems import Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
+lazy from hvgui.lab.forecasts.answers.forecast_text import describe_forecast
 
 MODEL_BLACKOUT_SHARE = 0.15
 MODEL_BLACKOUT_SECONDS = 0.05

@@ -24,7 +24,6 @@ from hvgui.lab.forecasts.nodes.cluster_wide import affects_whole_cluster
 from hvgui.lab.messages.frames import MemoryCourse, SnapshotForecast
 from hvgui.requests.checks.disks.merging import merging_of, why_pending
 from hvgui.requests.core.request import Request
-from hvgui.requests.difference.returns import foresee_return, restored_settings_text
 from hvgui.requests.vms.lifecycle import DeleteSavedState, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
 from hvgui.requests.vms.snapshots import (
@@ -35,6 +34,7 @@ from hvgui.requests.vms.snapshots import (
     memory_to_keep,
     rest_after,
 )
+lazy from hvgui.requests.difference.returns import foresee_return, restored_settings_text
 
 FOLLOWED_SECONDS = 60.0
 """How far ahead memory is forecast."""

@@ -53,7 +53,6 @@ from hvgui.requests.checks.disks.disk_slots import (
 )
 from hvgui.requests.checks.storage.folder_checks import entered_folder_problems, unknown_folder_warnings
 from hvgui.requests.checks.storage.space_checks import shortage, unread_space_warnings
-from hvgui.requests.checks.storage.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import (
     GrowthOfOthers,
@@ -66,6 +65,7 @@ from hvgui.requests.core.problems import (
     warning,
 )
 from hvgui.requests.core.request import node_name
+lazy from hvgui.requests.checks.storage.volume_choice import volume_option
 
 MAX_VHD_BYTES = 2040 * GIB
 """The largest VHD; platforms that allow more use VHDX."""

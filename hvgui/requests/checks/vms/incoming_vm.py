@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB
 from hvgui.cluster.values.windows_paths import is_below, parent_folder
-from hvgui.requests.checks.vms.new_vm_checks import all_disks
+lazy from hvgui.requests.checks.vms.new_vm_checks import all_disks
 
 USUAL_DISK_FOLDER = "Virtual Hard Disks"
 """Where Hyper-V puts the disks of an export."""

@@ -31,6 +31,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.theme import DARK, LIGHT, Theme, palette
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import Frame, Pace
+from tests.harness.lazy_imports import needs_lazy_imports
 from tests.harness.window.graph_actions import point_into
 from tests.harness.window.scripted_session import ScriptedSession, play, sample
 
@@ -66,6 +67,7 @@ def seconds(count: int, begin: int = 0) -> Iterator[Frame]:
 
 
 @pytest.mark.thorough
+@needs_lazy_imports
 def test_the_first_window_does_not_wait_for_the_plotter() -> None:
     code = "import hvgui.gui.graphs.pages.metric_panels, hvgui.gui.features.migration.migrate.dialog, sys\n"
     code += "print('pyqtgraph' in sys.modules)"

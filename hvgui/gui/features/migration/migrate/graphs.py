@@ -21,7 +21,6 @@ from hvgui.gui.features.migration.migrate import curves
 from hvgui.gui.features.migration.migrate.charts import ABOUT_MEMORY_LEFT, MigrationCharts, with_rough_blackout
 from hvgui.gui.features.migration.migrate.course import CourseBuilder, MigrationCourse
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
-from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 from hvgui.gui.features.migration.migrate.route import route_of
 from hvgui.gui.features.migration.migrate.steady_labels import label_bars, label_blackout, label_steps
 from hvgui.gui.graphs.axes import steady_span
@@ -38,6 +37,7 @@ from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep
+lazy from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

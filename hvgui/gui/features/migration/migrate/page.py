@@ -14,7 +14,6 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView
 from hvgui.gui.features.migration.migrate.form import MigrateForm
 from hvgui.gui.features.migration.migrate.job import MigrateJob
-from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 from hvgui.gui.features.migration.migrate.planner import MigrationPlanner
 from hvgui.gui.features.migration.migrate.speed import network_names
 from hvgui.gui.graphs.migration_scene import MigrationScene
@@ -28,6 +27,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.step_list import ListedStep, StepList
+lazy from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 
 _RECHECK_MS = 100
 _RECHECK_MS_PER_VM = 5

@@ -7,13 +7,13 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
 from hvgui.lab.drafts.cure_trial import CureTrial
 from hvgui.lab.drafts.draft import CheckedRequest, Draft
-from hvgui.lab.findings.unmovable_vms import migration_fixes
 from hvgui.requests.conditions.checked import fix_for
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.placing.migration_bookings import Migration
 from hvgui.requests.placing.migrations import MigrationChoices, PlannedMigration, request_for
+lazy from hvgui.lab.findings.unmovable_vms import migration_fixes
 
 
 def refusal_of(cluster: Cluster, choices: MigrationChoices, plan: PlannedMigration) -> RefusedRequest | None:
