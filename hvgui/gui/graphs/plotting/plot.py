@@ -186,10 +186,14 @@ class Plot:
         """Set the time span and the top of the axis, with their ticks."""
         moved = (start, end, top) != self._range
         if moved:
+            # From here on, Qt doesn't track what moves. It would have the window painted once more for each plot.
+            self._view.scene().update()
             for curve in self._curves:
                 curve.prepareGeometryChange()
             self._bounds.setCoords(start, -_BELOW_ZERO * top, end, top)
             self._box.setRange(xRange=(start, end), yRange=(-_BELOW_ZERO * top, top), padding=0, disableAutoRange=True)
+            # pyqtgraph would move the items during the next paint, and so ask for a second one.
+            self._box.updateMatrix()
             self._range = (start, end, top)
             self.canvas.update()
         if moved or vertical != self._grid_ticks:
