@@ -12,7 +12,6 @@ from concurrent.futures import Future
 from typing import Any
 
 import msgspec
-from msgspec.structs import replace
 from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.cluster.cluster import Cluster
@@ -33,7 +32,7 @@ from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
 from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.drift import has_only_new_usage, is_drift_due
+from hvgui.gui.model.drift import has_only_new_space, has_only_new_usage, is_drift_due
 from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.model.labels.vms import vm_status
@@ -405,7 +404,7 @@ class ClusterView(QObject):
         """Treat growing use of a volume as a measurement, and everything else as a change."""
         before = self._volumes.get(volume.id)
         self._volumes[volume.id] = volume
-        if before is not None and replace(before, used_bytes=volume.used_bytes) == volume:
+        if before is not None and has_only_new_space(before, volume):
             self._note_drift()
         else:
             self._new.things = True
@@ -414,8 +413,7 @@ class ClusterView(QObject):
         """Treat a drive like a volume. Dynamic Memory can change its free space every second."""
         before = self._drives.get(drive.key)
         self._drives[drive.key] = drive
-        was_read = before is not None and before.free_bytes is not None
-        if before is not None and was_read and replace(before, free_bytes=drive.free_bytes) == drive:
+        if before is not None and has_only_new_space(before, drive):
             self._note_drift()
         else:
             self._new.things = True

@@ -2,11 +2,12 @@
 
 A *change* is answered at once. *Drift*, which is load, memory in use and used space, is followed every few seconds, and
 not at all while a window is minimized (see `is_seen`). Only graphs follow each measurement. `ClusterView` applies the
-rule to all views.
+rule to all views. A dialog's forecast costs more, and rests for longer: see `forecast_basis.py`.
 """
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.messages.frames import Frame, Pace
@@ -31,6 +32,14 @@ def has_only_new_usage(before: VirtualMachine, vm: VirtualMachine) -> bool:
         reported=replace(before.reported, peak_demand_bytes=vm.reported.peak_demand_bytes),
     )
     return before != vm and with_new_usage == vm
+
+
+def has_only_new_space(before: Volume | NodeDrive, place: Volume | NodeDrive) -> bool:
+    """Return whether a volume or a node's drive differs in nothing but its used space."""
+    if isinstance(place, Volume):
+        return isinstance(before, Volume) and replace(before, used_bytes=place.used_bytes) == place
+    was_read = before.free_bytes is not None
+    return isinstance(before, NodeDrive) and was_read and replace(before, free_bytes=place.free_bytes) == place
 
 
 def is_drift_due(pace: Pace, since_ns: int, seconds: float = DRIFT_SECONDS) -> bool:

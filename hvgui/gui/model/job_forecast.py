@@ -50,7 +50,7 @@ class ForecastStage(enum.Enum):
 
 
 class JobForecast(QObject):
-    """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request.
+    """Keeps a preview up to date while the lab changes, until `hold` pins it to the moment of the request.
 
     In a large cluster, a new question is answered twice: first with its lines and figures, and then with its harm.
     """
@@ -154,6 +154,11 @@ class JobForecast(QObject):
         self._start.forget()
         self._query.refresh_in(DEBOUNCE_MS)
 
+    def end_rest(self) -> None:
+        """Ask again if any time has passed, because what has drifted turns out to matter."""
+        self._start.forget()
+        self._follow_drift()
+
     def line(self, metric: Metric) -> tuple[Column, Column]:
         """Return simulated times and values, starting now or when the requests were sent."""
         if self.preview is None or metric not in self.preview.values:
@@ -199,5 +204,9 @@ class JobForecast(QObject):
         self._follow_drift()
 
     def _follow_drift(self) -> None:
-        if self._start.has_time_passed and self.is_seen and not self._query.is_busy:
+        if not self._start.has_time_passed or not self.is_seen or self._query.is_busy:
+            return
+        if self._start.is_basis_unchanged:
+            self._start.note_rest()
+        else:
             self._query.refresh_in(self._start.drift_wait_ms)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.gui.model.drift import DRIFT_MS, is_drift_due
+from hvgui.gui.model.forecast_basis import ForecastBasis
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
 class _Moment(NamedTuple):
     copy: Future[Any]
     time_ns: int
+    basis: ForecastBasis
 
 
 class PreviewStart:
@@ -31,19 +33,25 @@ class PreviewStart:
         self._answered: _Moment | None = None
         self._time_ns = 0
         self.drift_wait_ms: float = DRIFT_MS
-        """How long the last answer may stand. It's less by the age that its moment had when it was asked for."""
+        """How long the last answer may stand after a change. It's less by the age that its moment had when asked."""
 
     @property
     def has_time_passed(self) -> bool:
         """Whether the lab is a second or more away from the moment of the last question."""
         return abs(self._bridge.time_ns - self._time_ns) >= NANOSECONDS
 
+    @property
+    def is_basis_unchanged(self) -> bool:
+        """Whether the lab has only drifted a little since the moment of the last question."""
+        return self._asked is not None and self._asked.basis.holds
+
     def send(self, question: PreviewQuestion, *, may_keep_moment: bool) -> Future[Preview]:
         """Ask about the moment of the last answer, if that is allowed and still fresh, or else about now."""
         bridge = self._bridge
         moment = self._find_fresh_moment() if may_keep_moment else None
         if moment is None:
-            moment = _Moment(bridge.session.copy_for_previews(), bridge.time_ns)
+            basis = ForecastBasis(bridge, question.vms)
+            moment = _Moment(bridge.session.copy_for_previews(), bridge.time_ns, basis)
             self.drift_wait_ms = DRIFT_MS
         else:
             age_seconds = in_seconds(bridge.time_ns - moment.time_ns) / bridge.pace.effective_speed
@@ -56,10 +64,17 @@ class PreviewStart:
         """Note that the last question was answered."""
         self._answered = self._asked
 
+    def note_rest(self) -> None:
+        """Note that the last answer still stands. Once it's as old as drift may get, a change waits no longer."""
+        if is_drift_due(self._bridge.pace, self._bridge.time_ns - self._time_ns):
+            self.drift_wait_ms = 0
+
     def note_frame(self, frame: Frame) -> None:
         """Forget the moment if more than drift has happened."""
         if frame.events or frame.ended_tasks:
             self.forget()
+        if self._asked is not None:
+            self._asked.basis.note_frame(frame)
 
     def forget(self) -> None:
         """Let the next question start from its own moment."""

@@ -86,6 +86,11 @@ class Draft:
         return (*self.on_files, *(problem for check in self.checks for problem in check.problems))
 
     @property
+    def problem_keys(self) -> set[tuple[str, str]]:
+        """The codes and the subjects of its problems. Unlike their sentences, these have no figures that drift."""
+        return {(problem.code, problem.subject) for problem in self.problems}
+
+    @property
     def can_be_sent(self) -> bool:
         """Whether the draft has requests, and nothing in the form stands in their way."""
         return bool(self.requests) and not self.obstacle and not self.input_error

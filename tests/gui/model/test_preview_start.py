@@ -4,6 +4,7 @@ from concurrent.futures import Future
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import QTimer
 
 from hvgui.cluster.records.events import Event, Level
@@ -60,6 +61,9 @@ def test_edit_and_its_verdict_start_from_the_moment_of_the_last_answer(dialog: D
     dialog.answer()
 
     assert dialog.starts == [dialog.starts[0]] * 3
+    volume = dialog.session.cluster.volumes[0]
+    dialog.session.put(replace(volume, used_bytes=volume.size_bytes))
+    dialog.bridge.tick()
     assert dialog.timer.isActive()
     assert dialog.timer.interval() == DRIFT_MS - 2000, "drift is followed as soon as without the edit"
     dialog.timer.timeout.emit()

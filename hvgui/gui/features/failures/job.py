@@ -30,6 +30,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.drift import DRIFT_MS
+from hvgui.gui.model.forecast_basis import ForecastBasis
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.recovery_query import RecoveryQuery
@@ -67,6 +68,7 @@ class FailureJob(Job[FailureDraft]):
         self.trial: FailurePreview | None = None
         """The forecast of the draft. It stays while a newer one is calculated, and after the draft was sent."""
         self.trial_failure = ""
+        self._trial_basis: ForecastBasis | None = None
         self.trial_query = LiveQuery("forecast a failure", bridge, self, self._ask_trial, debounce_ms=_DEBOUNCE_MS)
         self.trial_query.answered.connect(self._on_trial)
         self.trial_query.failed.connect(self._on_trial_failure)
@@ -157,14 +159,21 @@ class FailureJob(Job[FailureDraft]):
         super().ask_for_forecasts()
         self.trial_query.watch(is_wanted=self._wants_trial)
         is_stale = abs(self.bridge.time_ns - self.trial_query.asked_ns) > _STALE_NS
-        if self._wants_trial and is_stale and not self.trial_query.is_busy:
+        is_basis_unchanged = self._trial_basis is not None and self._trial_basis.holds
+        if self._wants_trial and is_stale and not is_basis_unchanged and not self.trial_query.is_busy:
             self.trial_query.refresh_in(DRIFT_MS)
         # Also without a dialog, because it tells when the job is over.
         is_followed = self.phase is JobPhase.RUNNING and not self.why_frozen() and not self.draft.is_lasting
         self.recovery.follow(self.account, is_wanted=is_followed)
 
     def _ask_trial(self) -> Future[FailurePreview]:
+        self._trial_basis = ForecastBasis(self.bridge, self.vms)
         return self.bridge.session.failure_preview(self.draft.requests)
+
+    def _on_frame(self, frame: Frame) -> None:
+        if self._trial_basis is not None:
+            self._trial_basis.note_frame(frame)
+        super()._on_frame(frame)
 
     def _on_trial(self, trial: FailurePreview) -> None:
         self.trial = trial
