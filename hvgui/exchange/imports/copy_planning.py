@@ -25,6 +25,7 @@ from hvgui.exchange.imports.copy_plan import (
 )
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
+from hvgui.requests.balancing.failures_with_vm import FailuresWithVm
 from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
 from hvgui.requests.checks.storage.folder_checks import entered_folder_problems
 from hvgui.requests.checks.vms.import_checks import import_problems, node_problems, places_with_counted_export
@@ -96,8 +97,9 @@ class CopyPlanning:
         guids: Guids,
         cpu_shares: Mapping[NodeId, float] | None = None,
         earlier: Sequence[PlannedCopy] = (),
+        failures: FailuresWithVm | None = None,
     ) -> None:
-        """Several copies keep the targets of an `earlier` plan while they can."""
+        """Several copies keep the targets of an `earlier` plan while they can. `failures`: see `HostRatings`."""
         self._earlier = {copy.number: copy.vm for copy in earlier}
         self._is_best_for_each_better = False
         self.plan = CopyPlan(choices)
@@ -108,7 +110,7 @@ class CopyPlanning:
         self._with_copies = cluster.fork()
         """The cluster with the VMs that have been planned so far."""
         self._is_large = len(cluster.vms) > FEW_VMS
-        self._ratings = HostRatings(self._cluster, cpu_shares)
+        self._ratings = HostRatings(self._cluster, cpu_shares, failures=failures)
         self._free_macs: dict[NodeId, list[str]] = {}
         self._next_nodes: list[NodeId | None] = []
         self._copies: dict[int, PlannedCopy] = {}

@@ -25,7 +25,7 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import ANTI_AFFINITY
-from hvgui.cluster.results.verdict import Answer, StatedVerdict
+from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
@@ -41,6 +41,7 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
+from hvgui.requests.balancing.failures_with_vm import FailuresWithVm, moved_to
 from hvgui.requests.checks.memory.numa_checks import NUMA, numa_problems
 from hvgui.requests.checks.memory.shared_memory import would_be_short
 from hvgui.requests.checks.migration.host_rules import find_avoided
@@ -55,8 +56,6 @@ from hvgui.requests.findings.unknowns import gaps_of_targets
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import start_request
-from hvgui.requests.verdicts.failure_text import state_each_node
-from hvgui.requests.verdicts.one_more_vm import NMinus1Check
 
 _NO_VM = VmId(-1)
 _NETWORK_DOWN = "network-down"
@@ -185,14 +184,20 @@ class HostRatings:
     """Rates the nodes of a cluster as hosts, and tracks their free capacity while several VMs are placed."""
 
     def __init__(
-        self, cluster: Cluster, cpu_shares: Mapping[NodeId, float] | None = None, policy: Policy | None = None
+        self,
+        cluster: Cluster,
+        cpu_shares: Mapping[NodeId, float] | None = None,
+        policy: Policy | None = None,
+        failures: FailuresWithVm | None = None,
     ) -> None:
         """Measure the free capacity.
 
         `cpu_shares`: the present load of the nodes (0..1). Without it, processor time is ignored.
         `policy`: whether to spread or to pack VMs. The default is the cluster's setting.
+        `failures`: those of the same state, if the caller keeps them for several ratings.
         """
         self._cluster = cluster
+        self._failures = failures or FailuresWithVm(cluster)
         self.policy = cluster.load_watch.placement if policy is None else policy
         self._memory = cluster.free_bytes()
         self._cpu = {node: (cpu_shares or {}).get(node, 0.0) for node in cluster.nodes}
@@ -204,10 +209,6 @@ class HostRatings:
         self._stopped_vm_bytes: Counter[NodeId] | None = None
         self._last_findings: tuple[VirtualMachine, dict[NodeId, HealthFinding]] | None = None
         self._last_gaps: tuple[VirtualMachine, dict[NodeId, FactGap]] | None = None
-
-    @cached_property
-    def _n_minus_1(self) -> NMinus1Check:
-        return NMinus1Check(self._cluster)
 
     def _findings_against(self, vm: VirtualMachine) -> dict[NodeId, HealthFinding]:
         """Return the Health findings that rule out targets for a VM, by node. The last VM's result is cached."""
@@ -237,7 +238,7 @@ class HostRatings:
 
     def preparing(self) -> Iterator[None]:
         """Do what the first rating would have to do, one node per step. With thousands of VMs, that takes a while."""
-        yield from self._n_minus_1.preparing()
+        yield from self._failures.preparing()
 
     def preparing_for_new(self) -> Iterator[None]:
         """Prepare step by step for `each_for_new`, which also needs the free MAC addresses."""
@@ -389,7 +390,7 @@ class HostRatings:
             stars -= APART_STARS
             problems = _with_apart_warning(problems, machine.name, node_name(cluster, node), avoided)
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
-        node_failure, changed = self._failures_with(machine, node, leaves=leaves)
+        node_failure, changed = self._failures.on_target(machine, node, leaves=leaves)
         uncovered = tuple(failing for failing, answer in changed.items() if answer == "no")
         if uncovered:
             stars -= COVER_STARS
@@ -432,15 +433,6 @@ class HostRatings:
             is_cover_known="unknown" not in changed.values(),
             node_failure=node_failure,
         )
-
-    def _failures_with(
-        self, machine: VirtualMachine, node: NodeId, *, leaves: bool
-    ) -> tuple[StatedVerdict | None, Mapping[NodeId, Answer]]:
-        """Return the verdict on failures with the VM on a node, and the answers that change. A host has neither."""
-        if self._cluster.is_standalone:
-            return None, {}
-        after, verdicts = self._n_minus_1.verdicts_with(_moved_to(machine, node), node, leaves=leaves)
-        return state_each_node(after, verdicts), self._n_minus_1.changes_in(verdicts)
 
     # Remaining capacity
 
@@ -553,7 +545,7 @@ class HostRatings:
 
     def _placement_problems(self, machine: VirtualMachine, node: Node) -> list[Problem]:
         """Return the problems that don't depend on free capacity. Those that would refuse the request come first."""
-        placed_vm = _moved_to(machine, node.id)
+        placed_vm = moved_to(machine, node.id)
         problems = list(owner_problems(self._cluster, placed_vm)) or list(reach_problems(self._cluster, placed_vm))
         if node.state is NodeState.PAUSED:
             problems.append(
@@ -613,12 +605,6 @@ def _san_rates(cluster: Cluster, node: NodeId) -> Iterator[float]:
             yield san.bytes_per_second
         elif path.up:
             yield path.bytes_per_second
-
-
-def _moved_to(machine: VirtualMachine, node: NodeId) -> VirtualMachine:
-    """Return the VM as it would be on that node. Disks on a node's own storage move with the VM."""
-    disks = tuple(disk if disk.local_node is None else replace(disk, local_node=node) for disk in machine.disks)
-    return replace(machine, owner=node, disks=disks)
 
 
 def _usual_traffic(machine: VirtualMachine) -> tuple[float, float]:
