@@ -1,6 +1,7 @@
 """What the user has changed in the rows of a draft."""
 
 from collections.abc import Hashable, Iterable, Mapping
+from itertools import filterfalse
 
 from PySide6.QtCore import QObject, Signal
 
@@ -18,7 +19,7 @@ class Steering[K: Hashable, T](QObject):
 
     def ticked(self, keys: Iterable[K]) -> tuple[K, ...]:
         """Return those of the rows that take part, if they can."""
-        return tuple(key for key in keys if key not in self.unticked)
+        return tuple(filterfalse(self.unticked.__contains__, keys))
 
     def tick(self, keys: Iterable[K], is_ticked: bool) -> None:
         """Select or clear the check boxes of these rows."""

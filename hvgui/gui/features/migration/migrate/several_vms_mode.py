@@ -17,6 +17,7 @@ from hvgui.gui.jobs.dialogs.button_row import show_button_state
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.vm_table.rows import VmRow, row_names
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.view import MovesView
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -27,6 +28,8 @@ from hvgui.requests.placing.migration_bookings import Migration
 
 _GRAPH_HEIGHT = 140
 """Remarks give way before the graph below the table gets less."""
+_MAX_ROWS_AT_ONCE = 200
+"""More rows would hold up the dialog, so they follow in the turn after it has appeared."""
 
 
 class SeveralVmsMode(QObject):
@@ -45,6 +48,8 @@ class SeveralVmsMode(QObject):
         self._proposed_vm: VmId | None = job.shown_vm
         """The VM in view, as long as the user hasn't selected one."""
         self.is_vm_opened = False
+        self._are_rows_due = len(job.vms) <= _MAX_ROWS_AT_ONCE
+        self._rows_soon = DeferredCall("fill table of VMs", self, self._fill_table)
         self.overview = overview
         self.table = overview.table
         self.cures = RowCures(job)
@@ -80,8 +85,11 @@ class SeveralVmsMode(QObject):
         view = self.overview
         if job.phase is JobPhase.DRAFTING:
             self._page.form.show_count_of_target(None if job.draft.is_checking else job.moving_count)
-        view.show_moves(moves_of(job, self._names), job.forecast_ns, self._row_of)
-        self.table.select(job.shown_vm)
+        if self._are_rows_due:
+            view.show_moves(moves_of(job, self._names), job.forecast_ns, self._row_of)
+            self.table.select(job.shown_vm)
+        elif self._dialog.isVisible() and not self._rows_soon.isActive():
+            self._rows_soon.start()
         is_graph_wanted = view.name_graph(self._names[job.shown_vm]) or self.is_vm_opened
         for part in (self.table, view.switch):
             part.setVisible(not self.is_vm_opened)
@@ -92,6 +100,10 @@ class SeveralVmsMode(QObject):
             view.show_below(view.picture)
             view.draw_picture()
         self._show_vm_row()
+
+    def _fill_table(self) -> None:
+        self._are_rows_due = True
+        self._dialog.redraw()
 
     def _row_of(self, move: VmMove, now_ns: int) -> VmRow:
         row = migration_row(self._job, move, now_ns, self._names)
