@@ -304,7 +304,7 @@ def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs, mo
     frames = list(Script(msgspec.structs.replace(live_task(), network=MIGRATION)).frames())
     play(context.bridge, context.session, frames[: int(0.97 * len(frames))])
     assert _spoken(dialog) == (
-        "Copying changes, pass 2; Clients won't notice; 1 s left, 118 MB/s speed, 116 MB to send.",
+        "Copying changes, pass 2; Clients won't notice; 1 s left, 118 MB/s speed.",
         "accent",
     )
     assert [bar.sent > 0 for bar in dialog.graphs.passes.bars] == [True, True, False, False]
