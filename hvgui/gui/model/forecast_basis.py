@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.frames import Frame
 
-MAX_AGE_SECONDS = 30
+MAX_AGE_SECONDS = 15
 """Of the lab's time. A forecast looks ahead, so a load or a failure can come into view before any state shows it."""
 _ROOM_SHARE = 0.01
 """By how much of itself the free memory of a node or the free space of a volume may drift."""

@@ -12,6 +12,7 @@ from hvgui.cluster.records.storage import NodeDrive
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
+from hvgui.gui.features.vms.import_vm.kept_failures import KeptFailures
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.drift import DRIFT_SECONDS
 from hvgui.gui.model.forecast_basis import MAX_AGE_SECONDS
@@ -175,3 +176,26 @@ def test_forecast_does_not_rest_while_a_task_runs(draft: OpenDraft) -> None:
     draft.let_pass(1)
 
     assert draft.timer.isActive()
+
+
+def test_draft_is_drawn_for_each_measurement_and_not_between_them(draft: OpenDraft) -> None:
+    changes = []
+    draft.job.changed.connect(lambda: changes.append(None))
+    draft.let_pass(1)
+    assert not changes
+
+    draft.measure()
+    draft.bridge.tick()
+    assert changes
+
+
+def test_import_rates_the_nodes_anew_after_more_than_a_little_drift(draft: OpenDraft) -> None:
+    kept = KeptFailures(draft.bridge, draft.job)
+    failures = kept.current()
+    draft.fill_node(0.005)
+    draft.bridge.tick()
+    assert kept.current() is failures
+
+    draft.fill_node(0.02)
+    draft.bridge.tick()
+    assert kept.current() is not failures
