@@ -12,6 +12,8 @@ from hvgui.cluster.records.storage import NodeDrive
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
+from hvgui.gui.features.failures.draft import FailureDraft
+from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.vms.import_vm.kept_failures import KeptFailures
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.drift import DRIFT_SECONDS
@@ -20,6 +22,7 @@ from hvgui.lab.drafts.draft import CheckedRequest, Draft
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode
 
 OWN_VM, OTHER_VM = 0, 1
 REQUEST = LiveMigrate(OWN_VM, to=2)
@@ -199,3 +202,23 @@ def test_import_rates_the_nodes_anew_after_more_than_a_little_drift(draft: OpenD
     draft.fill_node(0.02)
     draft.bridge.tick()
     assert kept.current() is not failures
+
+
+def test_trial_of_a_failure_rests_by_the_same_rule(draft: OpenDraft) -> None:
+    trial = Future()
+    draft.session.failure_preview = lambda _requests: trial
+    job = FailureJob(draft.bridge)
+    timer = job.findChild(QTimer, "forecast a failure")
+    job.watch()
+    job.set_draft(FailureDraft(requests=(CrashNode(0),)))
+    timer.timeout.emit()
+    trial.set_result(None)
+    draft.let_pass(MAX_AGE_SECONDS - 1)
+    draft.measure()
+    draft.bridge.tick()
+    assert not timer.isActive()
+
+    draft.fill_node(0.02)
+    draft.bridge.tick()
+    assert timer.isActive()
+    job.unwatch()
