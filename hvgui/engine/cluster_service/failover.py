@@ -36,7 +36,7 @@ from hvgui.engine.cluster_service import offline_vms, restart, retries
 from hvgui.engine.cluster_service.group_sets import StartOrder
 from hvgui.engine.cluster_service.preemption import Preemption, requeue_preempted
 from hvgui.engine.state import record_updates
-from hvgui.requests.failover_rules.preemption import RoomOutcome
+from hvgui.requests.failover_rules.preemption import RoomOutcome, enough_bytes_for
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 lazy from hvgui.requests.failover_rules.placement import (
     Placement,
@@ -273,13 +273,14 @@ class _Chances:
         self._changed = changed
         self._freed = freed
         self._preemption = preemption
-        self._room_bytes = preemption.room_bytes_by_priority(freed)
+        self._enough_bytes = enough_bytes_for(world.cluster, world.failed_vms)
+        self._room_bytes = preemption.room_bytes_by_priority(freed, self._enough_bytes)
         self._measured_at = world.cluster.memory_changes
 
     def measure_room(self) -> None:
         """Find out what the VMs so far have left of the room, so that the rest needn't each be tried in vain."""
         if self._measured_at != self._world.cluster.memory_changes:
-            self._room_bytes = self._preemption.room_bytes_by_priority(self._freed)
+            self._room_bytes = self._preemption.room_bytes_by_priority(self._freed, self._enough_bytes)
             self._measured_at = self._world.cluster.memory_changes
 
     def has_chance(self, vm: VirtualMachine) -> bool:

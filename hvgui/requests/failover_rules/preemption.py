@@ -9,6 +9,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 from itertools import takewhile
+from math import inf
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
@@ -24,6 +25,8 @@ from hvgui.requests.failover_rules.rooms import PlainRooms
 
 _PRIORITIES = tuple(Priority)
 """From the lowest to the highest. Going through an enum takes several times as long."""
+_FEW_WAITING = 50
+"""With more waiting VMs, finding the largest takes longer than adding up the whole room of a node."""
 
 
 class RoomOutcome(enum.Enum):
@@ -95,17 +98,20 @@ class RoomMaking(ABC):
         """
         self._rooms.hold({node: max(0, self._promised_on(node).reserved_bytes) for node in self._victims_by_node})
 
-    def room_bytes_by_priority(self, nodes: Iterable[NodeId]) -> dict[Priority, int]:
+    def room_bytes_by_priority(self, nodes: Iterable[NodeId], enough_bytes: float = inf) -> dict[Priority, int]:
         """Return the most memory that a waiting VM of each priority might get on one of these nodes.
 
-        That is what is free, and what other VMs there would release or be saved for.
+        That is what is free, and what other VMs there would release or be saved for. The search stops if every
+        priority can get `enough_bytes`.
         """
         cluster, rooms = self._cluster, self._rooms
         most_bytes = dict.fromkeys(_PRIORITIES, 0)
         # A failed node frees all its memory with its last VM, but no VM can use it.
         for node in (node for node in nodes if cluster.nodes[node].is_up):
             free_bytes = rooms.free_bytes(node)
-            reclaimable_bytes = rooms.reclaimable_bytes(node)
+            reclaimable_bytes = rooms.reclaimable_bytes(node, max(1, enough_bytes - free_bytes))
+            if free_bytes + reclaimable_bytes >= enough_bytes:
+                return dict.fromkeys(_PRIORITIES, free_bytes + reclaimable_bytes)
             below_bytes = 0
             for priority, used_bytes in self._preemptable_bytes_on(node).items():
                 most_bytes[priority] = max(most_bytes[priority], free_bytes + max(reclaimable_bytes, below_bytes))
@@ -222,6 +228,13 @@ class RoomMaking(ABC):
             running = VmState.RUNNING
             self._running[node] = [vm for vm in vms if vm.state is running and vm.highly_available and vm.task is None]
         return self._running[node]
+
+
+def enough_bytes_for(cluster: Cluster, waiting: Collection[VmId]) -> float:
+    """Return a room in which each of the waiting VMs would fit."""
+    if len(waiting) > _FEW_WAITING:
+        return inf
+    return max((cluster.vms[vm].memory_bytes for vm in waiting if vm in cluster.vms), default=0)
 
 
 def gains_from_released_memory(cluster: Cluster, waiting: Iterable[VmId]) -> bool:

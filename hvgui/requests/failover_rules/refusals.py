@@ -39,21 +39,17 @@ def refusal_of(
     cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int = 0
 ) -> NodeRefusal | None:
     """Return why a node can't host VMs. None: it can. `could_give_bytes`: memory that its other VMs would release."""
-    lacks_bytes = lacking_bytes(cluster, group, node)
-    ties = ties_of(cluster, group)
-    return refusal_given(cluster, group, node, ties, could_give_bytes=could_give_bytes, lacks_bytes=lacks_bytes)
+    return (
+        refusal_before_capacity(cluster, group, node, ties_of(cluster, group))
+        or capacity_refusal(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
+        or refusal_after_capacity(cluster, group, node)
+    )
 
 
-def refusal_given(
-    cluster: Cluster,
-    group: Sequence[VirtualMachine],
-    node: NodeId,
-    ties: Ties,
-    *,
-    could_give_bytes: int,
-    lacks_bytes: int,
+def refusal_before_capacity(
+    cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, ties: Ties
 ) -> NodeRefusal | None:
-    """Return `refusal_of` for a caller that already knows `lacking_bytes` and `ties_of`."""
+    """Return the first of the refusals that are named rather than a lack of capacity."""
     at_home = group[0].owner == node and all(vm.owner == node for vm in group)
     return (
         why_not_taking(cluster.nodes[node], at_home=at_home)
@@ -62,8 +58,6 @@ def refusal_given(
         or _switch_refusal(cluster, group, node)
         or _file_refusal(group, node)
         or _rule_refusal(cluster, group, node)
-        or _capacity_refusal(cluster, group, node, could_give_bytes, lacks_bytes)
-        or _disk_or_state_refusal(cluster, group, node)
     )
 
 
@@ -74,7 +68,7 @@ def refusal_at_home(cluster: Cluster, vm: VirtualMachine, could_give_bytes: int)
     reason = (
         _shared_lun_refusal(ties_of(cluster, group), node)
         or _rule_refusal(cluster, group, node)
-        or _capacity_refusal(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
+        or capacity_refusal(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
     )
     if reason is not None:
         return reason
@@ -148,9 +142,10 @@ def lacking_bytes(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeI
     return wanted_bytes - cluster.free_bytes_on(node) + promised_bytes(cluster, node, ids)
 
 
-def _capacity_refusal(
+def capacity_refusal(
     cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int
 ) -> NodeRefusal | None:
+    """Return which of its limits keeps a node from hosting VMs. `lacks_bytes`: their `lacking_bytes` there."""
     if not cluster.nodes[node].hardware_virtualisation:
         return NodeRefusal(RefusalCode.NO_VIRTUALIZATION)
     if lacks_bytes > could_give_bytes:
@@ -197,7 +192,8 @@ def _rule_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeI
     return None
 
 
-def _disk_or_state_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
+def refusal_after_capacity(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
+    """Return the refusal for the VMs' files or their saved state, which a node only names if it has the capacity."""
     for vm in group:
         if problems := blockers(storage_problems(cluster, vm, node)):
             is_image = all(problem.code == "local-dvd" for problem in problems)

@@ -10,6 +10,7 @@ stay as they are. The caller says where something has changed, with `reread` and
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
+from math import inf
 
 import msgspec
 
@@ -19,7 +20,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.storage.base_images import needed_files
 from hvgui.cluster.rules.storage.storage_access import is_open_to_all
-from hvgui.cluster.rules.vms.dynamic_memory import can_release_memory, reclaimable_bytes
+from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.migration.host_needs import needs_key
@@ -28,6 +29,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.order import Sites, by_site_and_crowd, nodes_in_order
 from hvgui.requests.failover_rules.reasons import NodeRefusal, RefusalCode, Refusals
 from hvgui.requests.failover_rules.refusals import lacking_bytes, ties_of, why_not_taking
+from hvgui.requests.failover_rules.stranded_vms import Barriers, known_barriers, note_if_stranded
 
 _GENERAL_CODES = frozenset(
     {
@@ -68,16 +70,16 @@ class PlainRooms:
         """Return how much memory of a node is free and not reserved for waiting VMs."""
         return -lacking_bytes(self._cluster, (), node) - self._held_bytes.get(node, 0)
 
-    def reclaimable_bytes(self, node: NodeId) -> int:
-        """Return how much a node's VMs with Dynamic Memory would release. 0 if the release doesn't ask them to."""
+    def reclaimable_bytes(self, node: NodeId, enough_bytes: float = inf) -> int:
+        """Return how much a node's VMs would release, up to `enough_bytes`. 0 if the release doesn't ask them to."""
         if self._cluster.profile.features.makes_room:
-            return reclaimable_bytes(self._cluster, node)
+            return reclaimable_bytes(self._cluster, node, enough_bytes)
         return 0
 
     def fits(self, node: NodeId, wanted_bytes: int) -> bool:
         """Return whether a node has this much memory, counting what its VMs could release."""
         lacks_bytes = wanted_bytes - self.free_bytes(node)
-        return lacks_bytes <= 0 or lacks_bytes <= self.reclaimable_bytes(node)
+        return lacks_bytes <= 0 or lacks_bytes <= self.reclaimable_bytes(node, lacks_bytes)
 
     def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
         """Reserve free memory, by node, for VMs that are waiting for others to be saved."""
@@ -132,6 +134,10 @@ class PlainRooms:
         """Return the result of `search` for a group. `Rooms` skips the search if it already knows the refusals."""
         return search()
 
+    def barriers(self, _group: Sequence[VirtualMachine], /) -> Barriers | None:
+        """Return why no node would host a group with any capacity. Only `Rooms` may know that without a search."""
+        return None
+
 
 class Rooms(PlainRooms):
     """`PlainRooms` with a cache for one round."""
@@ -144,6 +150,8 @@ class Rooms(PlainRooms):
         self._passing_refusals: dict[Hashable, Refusals] = {}
         # These change when VMs begin to be saved.
         self._reclaimable_bytes: dict[NodeId, int] = {}
+        self._counted_up_to_bytes: dict[NodeId, float] = {}
+        """The `enough_bytes` that `_reclaimable_bytes` can answer. Infinite: all VMs of the node are in it."""
         self._refusals: dict[Hashable, Refusals] = {}
         # These last for the round.
         self._unwilling: dict[NodeId, NodeRefusal | None] = {}
@@ -157,7 +165,8 @@ class Rooms(PlainRooms):
     def reread_reclaimable(self, node: NodeId) -> None:
         self._passing_refusals.clear()
         # A refusal stays true when less can be released, but it also says whether anything can.
-        if self._reclaimable_bytes.pop(node, None) and self._refusals and not can_release_memory(self._cluster, node):
+        self._counted_up_to_bytes.pop(node, None)
+        if self._reclaimable_bytes.pop(node, None) and self._refusals and not self.reclaimable_bytes(node, 1):
             self._refusals.clear()
 
     def free_bytes(self, node: NodeId) -> int:
@@ -165,10 +174,11 @@ class Rooms(PlainRooms):
             self._free_bytes[node] = -lacking_bytes(self._cluster, (), node)
         return self._free_bytes[node] - self._held_bytes.get(node, 0)
 
-    def reclaimable_bytes(self, node: NodeId) -> int:
-        if node not in self._reclaimable_bytes:
-            self._reclaimable_bytes[node] = super().reclaimable_bytes(node)
-        return self._reclaimable_bytes[node]
+    def reclaimable_bytes(self, node: NodeId, enough_bytes: float = inf) -> int:
+        if self._counted_up_to_bytes.get(node, -inf) < enough_bytes:
+            counted_bytes = self._reclaimable_bytes[node] = super().reclaimable_bytes(node, enough_bytes)
+            self._counted_up_to_bytes[node] = inf if counted_bytes < enough_bytes else enough_bytes
+        return int(min(self._reclaimable_bytes[node], enough_bytes))
 
     def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
         if self._refusals and any(held_bytes.get(node, 0) < before for node, before in self._held_bytes.items()):
@@ -219,7 +229,28 @@ class Rooms(PlainRooms):
         node_or_refusals = search()
         if isinstance(node_or_refusals, Refusals):
             self.remember_refusals(group, node_or_refusals)
+            if known_barriers(self._cluster, group[0]) is None and self._has_lasting_barriers(group):
+                note_if_stranded(self._cluster, group[0])
         return node_or_refusals
+
+    def barriers(self, group: Sequence[VirtualMachine], /) -> Barriers | None:
+        known = known_barriers(self._cluster, group[0])
+        return known if known is not None and self._has_lasting_barriers(group) else None
+
+    def _has_lasting_barriers(self, group: Sequence[VirtualMachine]) -> bool:
+        """Return whether all checks but that of capacity only depend on one VM and on the records of the nodes."""
+        vm = group[0]
+        if self._depends_on_other_vms(group) or vm.folders or vm.state is VmState.SAVED:
+            return False
+        is_ordinary = all(not (disk.shared or disk.parent) and disk.local_node is None for disk in vm.disks)
+        return is_ordinary and all(map(self._is_open_to_all, vm.disks))
+
+    def _depends_on_other_vms(self, group: Sequence[VirtualMachine]) -> bool:
+        """Return whether a node's answer may depend on which VMs are where, and not only on what they take."""
+        cluster = self._cluster
+        vm = group[0]
+        is_ruled = cluster.affinity.naming(vm.id) or (vm.anti_affinity and cluster.affinity.enforces_classes)
+        return bool(len(group) > 1 or is_ruled or vm.devices or ties_of(cluster, group))
 
     def known_refusals(self, group: Sequence[VirtualMachine]) -> Refusals | None:
         """Return why no node could host a single VM like this one earlier in the round, or None."""
@@ -240,8 +271,7 @@ class Rooms(PlainRooms):
         """Return a cache key: all that the checks up to that of memory read of a VM. None: it can't be cached."""
         cluster = self._cluster
         vm = group[0]
-        is_ruled = cluster.affinity.naming(vm.id) or (vm.anti_affinity and cluster.affinity.enforces_classes)
-        if len(group) > 1 or is_ruled or vm.devices or ties_of(cluster, group):
+        if self._depends_on_other_vms(group):
             return None
         # Only such an owner is judged differently for its own VMs than for others.
         owner = cluster.nodes[vm.owner]
