@@ -44,6 +44,8 @@ def codes_in_text(text: str) -> list[int]:
 
 def code_in_text(text: str) -> int:
     """Return the most telling error code in a text, or 0."""
+    if not _CODE_IN_TEXT.search(text):
+        return 0  # Every field of every logged event is asked, and few have a code.
     return best_code(codes_in_text(text))
 
 
