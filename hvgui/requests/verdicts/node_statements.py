@@ -1,6 +1,6 @@
 """Statements on the nodes: their state, their load, and their votes."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -9,6 +9,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel, Tally
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import WHOLE_CLUSTER, Aspect, Statement, stated
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
@@ -48,10 +49,18 @@ def cpu_shares_of(cluster: Cluster, sample: MetricsSample | None) -> CpuShares |
 @remembered_for_state
 def usual_cpu_shares(cluster: Cluster) -> CpuShares:
     """Return what each node and its running VMs need on average, as a share of its logical processors."""
-    wanted = dict.fromkeys(cluster.nodes, 0.0)
-    for node in cluster.up_nodes:
-        wanted[node.id] = node.own_load_processors
-    for vm in cluster.vms.values():
+    return _usual_shares(cluster, cluster.nodes, cluster.vms.values())
+
+
+def usual_cpu_share(cluster: Cluster, node: NodeId) -> float:
+    """Return `usual_cpu_shares` of one node, without looking at the VMs of the others."""
+    return _usual_shares(cluster, (node,), cluster.vms_owned_by(node))[node]
+
+
+def _usual_shares(cluster: Cluster, nodes: Iterable[NodeId], vms: Iterable[VirtualMachine]) -> CpuShares:
+    records = (cluster.nodes[node] for node in nodes)
+    wanted = {node.id: node.own_load_processors if node.is_up else 0.0 for node in records}
+    for vm in vms:
         if vm.assigned_bytes:
             wanted[vm.owner] += min(1.0, vm.load.cpu.usual) * vm.vcpus
     return {node: vcpus / max(1, cluster.logical_processors_of(node)) for node, vcpus in wanted.items()}

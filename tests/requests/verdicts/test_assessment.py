@@ -1,12 +1,13 @@
 """The assessment of a cluster, and what a change makes worse."""
 
+import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.assessment import Aspect, Assessment, most_serious_first
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -14,8 +15,10 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from hvgui.requests.verdicts.assessment import assess, worsened
+from hvgui.requests.verdicts.assessment import assess, resource_statements, worsened
+from hvgui.requests.verdicts.node_statements import usual_cpu_share, usual_cpu_shares
 from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.chaos_labs import chaos_record
 
 
 def cluster_of(*vms: VirtualMachine) -> Cluster:
@@ -89,3 +92,20 @@ def test_vm_that_has_used_up_its_failovers_takes_away_n_minus_1_until_its_period
     world = saved_world.restore(saved_world.snapshot(lab.world))
     run.advance_to(world, 7 * 3600 * NANOSECONDS, Recorder())
     assert assess(world.cluster).n_minus_1 == "yes"
+
+
+def test_the_statements_on_resources_are_all_that_an_assessment_has_on_them() -> None:
+    """What if only asks for these, so a statement on one of their aspects that came from elsewhere would be lost."""
+    aspects = (Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK, Aspect.SPACE)
+    for seed in range(20):
+        cluster = Cluster(chaos_record(seed))
+        overloaded = dict.fromkeys(cluster.nodes, 2.0)
+        of_resources = Assessment(most_serious_first(resource_statements(cluster, overloaded)))
+        assert of_resources.about(*aspects) == assess(cluster, overloaded, failures=False).about(*aspects) != ()
+
+
+def test_the_usual_load_of_one_node_is_the_same_as_among_all() -> None:
+    for seed in range(20):
+        cluster = Cluster(chaos_record(seed))
+        one_by_one = {node: usual_cpu_share(cluster, node) for node in cluster.nodes}
+        assert one_by_one == pytest.approx(usual_cpu_shares(cluster))
