@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.permissions import Privacy
 from hvgui.exchange.reports.capacity_report import capacity_html
-from hvgui.lab.capacity.options import capacity_options
+from hvgui.lab.capacity.options import capacity_options, check_wish
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.health.accepted_causes import with_accepted_causes
 from hvgui.lab.health.lab_caveat import lab_caveat
@@ -146,26 +146,27 @@ class LabCapacity:
         """
         _REPORTS.save_files({as_path("path", path): self.report().encode()}, self._privacy, force=force)
 
-    def __repr__(self) -> str:
-        record = self._record
+    def options_text(self) -> str:
+        """Return the table of the options with their notes, as text. Empty: there are none."""
+        if not self._options:
+            return ""
         rows = [option.cells for option in self._options]
-        dates = [_resource_row(resource) for resource in record.resources]
         notes = [
             f"{option.title}: {note}"
             for option in self._options
             for note in (option.refused, *option.notes)
-            if note and note not in record.answer.text
+            if note and note not in self._record.answer.text
         ]
+        return "\n".join((as_text(OPTION_HEADINGS, rows, len(rows)), *notes))
+
+    def __repr__(self) -> str:
+        record = self._record
+        dates = [_resource_row(resource) for resource in record.resources]
         table = as_text(_RESOURCE_HEADINGS, dates, len(dates))
-        if not self._options:  # A standalone host has none, and its answer is the room.
+        if record.node_failure is None:  # A standalone host, whose answer is the room.
             return "\n\n".join((record.answer.text, record.right_sizing.sentence, table))
-        parts = (
-            record.answer.text,
-            f"{record.room_sentence}\n{record.right_sizing.sentence}",
-            table,
-            "\n".join((as_text(OPTION_HEADINGS, rows, len(rows)), *notes)),
-        )
-        return "\n\n".join(parts)
+        room = f"{record.room_sentence}\n{record.right_sizing.sentence}"
+        return "\n\n".join(filter(None, (record.answer.text, room, table, self.options_text())))
 
     def _repr_html_(self) -> str:
         if not self._options:
@@ -265,6 +266,7 @@ def capacity_of(
     history: Sequence[Path],
     wishes: Sequence[OptionWish],
     watch: Callable[[float], object] | None,
+    on_answer: Callable[[LabCapacity], object] | None = None,
 ) -> LabCapacity:
     """Calculate the capacity on a copy of the simulation. Raises LabError or InventoryError."""
 
@@ -279,7 +281,13 @@ def capacity_of(
     question = with_accepted_causes(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
     try:
         record = capacity_report(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
+        for wish in wishes:
+            check_wish(copy.cluster, wish)  # A wrong argument gets no part of an answer.
+        privacy = privacy_of_cluster(copy.cluster)
+        caveat = lab_caveat(copy.cluster)
+        if on_answer is not None:
+            on_answer(LabCapacity(record, (), privacy, caveat))
         options = capacity_options(copy, record.question, wishes, on_progress)
-        return LabCapacity(record, options, privacy_of_cluster(copy.cluster), lab_caveat(copy.cluster))
+        return LabCapacity(record, options, privacy, caveat)
     except CapacityError as error:
         raise WrongArgumentError(str(error)) from None

@@ -2,17 +2,23 @@
 
 import argparse
 import textwrap
+from contextlib import ExitStack
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from hvgui.cli.caveat import caveat_lines
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
 from hvgui.cli.json_keys import SHARED_KEYS
 from hvgui.cli.loading import load_with_past
-from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
+from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, flush, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.lab.messages.errors import LabError
 lazy from hvgui.exchange.inventory.format.powershell_json import InventoryError
+
+if TYPE_CHECKING:
+    from hvgui.simulation.capacity import LabCapacity
+    from hvgui.simulation.lab import Lab
 
 _KEYS = ("verdict", "rating", "remarks", "today", "room", "resources", "options", "oversized", "licenses", "rests_on")
 
@@ -74,25 +80,13 @@ def add_capacity_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def run_capacity(options: argparse.Namespace) -> int:
-    """Print the answer. Raises BadInputError."""
+    """Print the answer, and then the options. Raises BadInputError."""
     if options.html is not None:
         check_outputs([options.html], (Path(options.cluster), *options.history), overwrite=options.force)
     try:
         lab = load_with_past(options.cluster)
         print_recording_notes(Path(options.cluster), lab.world.cluster)
-        with progress(f"Calculating the capacity of {lab.world.cluster.name}") as bar:
-            capacity = lab.capacity(
-                options.like,
-                memory=options.memory,
-                vcpus=options.vcpus,
-                disk=options.disk,
-                spare=options.spare,
-                history=options.history,
-                growth=options.growth,
-                months=options.months,
-                new_vms=options.new_vms,
-                watch=lambda share: bar.reached(share, 1.0, "trying options"),
-            )
+        capacity = _calculate(lab, options)
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if options.html is not None:
@@ -104,8 +98,38 @@ def run_capacity(options: argparse.Namespace) -> int:
         print_json(
             {"cluster": lab.world.cluster.name, **answer, "node_failure": node_failure, "caveat": capacity.caveat}
         )
-    else:
-        print_lines([*repr(capacity).splitlines(), "", *capacity.rests_on, *caveat_lines(capacity.caveat)])
-        if options.html is not None:
-            print_lines([f"The report was saved as {options.html}."])
+        return SUCCESS
+    if capacity.options:
+        print_lines(["", *capacity.options_text().splitlines()])
+    print_lines(["", *capacity.rests_on])
+    if options.html is not None:
+        print_lines([f"The report was saved as {options.html}."])
     return SUCCESS
+
+
+def _calculate(lab: Lab, options: argparse.Namespace) -> LabCapacity:
+    """Return the whole result. Unless JSON is wanted, print the answer as soon as it's known."""
+    title = f"Calculating the capacity of {lab.world.cluster.name}"
+    with ExitStack() as shown:
+        bar = shown.enter_context(progress(title))
+
+        def print_answer(answer: LabCapacity) -> None:
+            nonlocal bar
+            shown.close()  # While a terminal shows the bar, standard output is diverted to standard error.
+            print_lines([*repr(answer).splitlines(), *caveat_lines(answer.caveat)])
+            flush()
+            bar = shown.enter_context(progress(title))
+
+        return lab.capacity(
+            options.like,
+            memory=options.memory,
+            vcpus=options.vcpus,
+            disk=options.disk,
+            spare=options.spare,
+            history=options.history,
+            growth=options.growth,
+            months=options.months,
+            new_vms=options.new_vms,
+            watch=lambda share: bar.reached(share, 1.0, "trying options"),
+            on_answer=None if options.json else print_answer,
+        )

@@ -1,13 +1,15 @@
 """`hvgui capacity` and `Lab.capacity`: the text, the JSON, the report and bad input."""
 
+import io
 import json
+import sys
 from datetime import date
 from pathlib import Path
 
 import pytest
 
 from hvgui import Lab, cli
-from hvgui.cli.terminal import BAD_INPUT
+from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED
 from hvgui.lab.messages.errors import LabError
 from tests.harness.inventories.measured_inventories import inventory, vm
 
@@ -51,6 +53,7 @@ def test_text_and_report_have_the_same_answer(capsys: Capture) -> None:
         (["--like", "NOBODY"], "NOBODY"),
         (["--growth", "nan"], "Enter a growth"),
         (["--months", "500"], "120 months"),
+        (["--new-vms", "9000"], "Enter 1 to 8,000"),
         (["--vcpus", "4"], "needs their memory"),
         (["--memory", "1"], "of memory"),
         (["--history", "missing.json"], "missing.json"),
@@ -58,7 +61,39 @@ def test_text_and_report_have_the_same_answer(capsys: Capture) -> None:
 )
 def test_bad_input_gets_a_sentence(capsys: Capture, arguments: list[str], words: str) -> None:
     assert cli.main(["capacity", "april.json", *arguments]) == BAD_INPUT
-    assert words in capsys.readouterr().err
+    printed = capsys.readouterr()
+    assert (words in printed.err, printed.out) == (True, "")
+
+
+@pytest.mark.parametrize("is_terminal", [False, True])
+def test_answer_is_flushed_before_the_options_and_outlasts_ctrl_c(
+    monkeypatch: pytest.MonkeyPatch, capsys: Capture, is_terminal: bool
+) -> None:
+    pipe = io.BytesIO()
+    flushed: list[str] = []
+
+    def interrupt(*_: object) -> None:
+        flushed.append(pipe.getvalue().decode())
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("hvgui.simulation.capacity.capacity_options", interrupt)
+    monkeypatch.setattr("hvgui.simulation.capacity.lab_caveat", lambda _: "One finding is gone only in the lab.")
+    with monkeypatch.context() as streams:
+        streams.setenv("TERM", "xterm")
+        streams.setattr(sys, "stdout", io.TextIOWrapper(pipe))
+        streams.setattr(sys.stderr, "isatty", lambda: is_terminal)
+        assert cli.main(["capacity", "april.json", "--growth", "50", "--html", "out.html"]) == INTERRUPTED
+    assert flushed[0].startswith("At 50 % growth a year, memory runs out first")
+    assert flushed[0].rstrip().endswith("One finding is gone only in the lab. See hvgui health.")
+    assert "interrupted. No files were written." in capsys.readouterr().err
+    assert not Path("out.html").exists()
+
+
+@pytest.mark.thorough
+def test_parts_of_the_text_add_up_to_the_whole_result(capsys: Capture) -> None:
+    assert cli.main(["capacity", "april.json", "--growth", "50"]) == 0
+    whole = Lab.load("april.json").capacity(growth=50)
+    assert capsys.readouterr().out.splitlines() == [*repr(whole).splitlines(), "", *whole.rests_on]
 
 
 @pytest.mark.extended
