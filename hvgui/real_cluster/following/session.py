@@ -18,6 +18,7 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -104,6 +105,7 @@ class FollowedSession(ClusterSession):
         self.entered_name = name
         """The name under which this computer reaches the cluster."""
         self._listener = listener
+        self._calculations: dict[Future[Any], LongQuestions[Any]] = {}
         self._waited_until_ms = 0
 
         is_practice = source is not None and source.origin.is_practice
@@ -337,7 +339,16 @@ class FollowedSession(ClusterSession):
         """Answer a question about the last reading in a worker, whatever is shown. Only for the session's thread."""
         opening = self.present.moment().opening
         fork = partial(self._simulation.answer, World.fork, opening.record, opening.time_ns)
-        return LongQuestions[T](self._pool, self._reader).ask(submit_or_cancel(self._reader, fork), work)
+        questions = LongQuestions[T](self._pool, self._reader)
+        calculation = questions.ask(submit_or_cancel(self._reader, fork), work)
+        self._calculations[calculation] = questions
+        calculation.add_done_callback(self._calculations.pop)
+        return calculation
+
+    def fraction_of(self, calculation: Future[Any]) -> float:
+        """Return the progress of a running `calculate_on_present`, 0..1. Any thread may call it."""
+        questions = self._calculations.get(calculation)
+        return 0.0 if questions is None else questions.fraction or 0.0
 
     def record_for_lab(self, fates: Mapping[NodeId, NodeFate] | None = None) -> Future[ClusterRecord]:
         """Return the cluster for a lab of the moment that is shown, with the fates that the user has chosen."""

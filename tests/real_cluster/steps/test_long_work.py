@@ -1,6 +1,7 @@
 """No fixed limit refuses real work, a stalled wait ends as unknown, and a step reads what decides it."""
 
 import itertools
+from concurrent.futures import Future
 from functools import partial
 
 import pytest
@@ -10,12 +11,15 @@ from hvgui.cluster.records.gaps import UpdateRun
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.recording.step_records import RealStepState, ScriptEnd
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.trial import job_trial
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.steps.confirmation.allowed import objections
+from hvgui.real_cluster.steps.confirmation.proposal import proposal_from_state
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
@@ -27,6 +31,7 @@ from tests.harness.real_cluster.series_cluster import SeriesCluster
 RECORD = small_record()
 VM = 0
 MOVE = MoveStorage(VM, 1 - RECORD.vms[VM].disks[0].volume)
+MOVES = (MOVE, MoveStorage(VM + 1, 1 - RECORD.vms[VM + 1].disks[0].volume))
 CUT = ScriptResult(ScriptEnd.ERROR, "The RPC server is unavailable.")
 
 
@@ -87,6 +92,27 @@ def test_age_of_a_confirmation_leaves_out_its_rehearsals(series, reading_seconds
     else:
         with pytest.raises(LabError, match="two minutes old"):
             carried.send(proposal)
+
+
+@pytest.mark.thorough
+def test_sequence_reports_its_progress_also_within_a_step(series):
+    state = saved_world.snapshot(world_of_moment(series.carried.cluster.record(), 0))
+    shares = []
+    proposal_from_state(state, shares.append, MOVES, {})
+    assert list(dict.fromkeys(shares)) == [0.0, 0.5]
+    assert shares.count(0.5) > 1, "each report is a chance to cancel"
+
+
+def test_canceled_answer_cancels_its_rehearsal(series):
+    calculation = Future()
+    series.carried.session.calculate_on_present = lambda _: calculation
+    answer = series.gate.prepare(MOVES)
+    series.carried.read(2)
+    rehearsal = series.gate.rehearsal_of(answer)
+    assert (rehearsal.done_count, rehearsal.step_count, rehearsal.frees[0].place) == (0, 2, "Volume1")
+    answer.cancel()
+    assert calculation.cancelled()
+    assert series.gate.rehearsal_of(answer) is None
 
 
 # Waiting for the end

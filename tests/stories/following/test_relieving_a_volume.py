@@ -1,7 +1,10 @@
 """A new user relieves a full volume of a followed cluster: from Health, and from the volume's menu."""
 
+from concurrent.futures import Future
+
 import pytest
 from msgspec.structs import replace
+from PySide6.QtWidgets import QProgressBar
 
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
@@ -14,6 +17,7 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.lanes.stretches import LaneStage
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.real_cluster.steps.step_process import ScriptResult
@@ -163,6 +167,30 @@ def test_move_vms_off_is_one_series_with_one_line(admin_of, is_canceled):
     assert dialog.job.phase is (JobPhase.CANCELED if is_canceled else JobPhase.DONE)
     assert (_sent_rows(dialog)[-1].reason == "Not sent") is is_canceled
     assert "on Volume1 were freed" in dialog.answer.text
+
+
+def test_confirmation_says_what_it_knows_while_the_moves_are_rehearsed(admin_of, monkeypatch):
+    admin = admin_of(small_record())
+    followed = admin.followed
+    dialog = admin.open_dialog(Ref(Kind.VOLUME, 0), "volume.move-off")
+    tick_only(dialog, *(move.vm for move in dialog.job.draft.requests[:3]))
+    admin.qtbot.waitUntil(lambda: len(dialog.job.draft.requests) == 3)
+    calculation = Future()
+    monkeypatch.setattr(followed.session, "calculate_on_present", lambda _: calculation)
+    monkeypatch.setattr(followed.session, "fraction_of", lambda _: 1 / 3)
+    admin.press_real(dialog)
+    confirmation = visible_widget(admin.app, ConfirmStep)
+    followed.session.work()
+    followed.source.read(1)  # `followed.read` would wait for the rehearsal.
+    admin.qtbot.waitUntil(lambda: "Rehearsing step 2 of 3..." in confirmation.answer.text)
+    assert confirmation.answer.brief.sentence.startswith("If all 3 moves succeed, they free about ")
+    bar = confirmation.findChild(QProgressBar, "progress")
+    assert (bar.isVisible(), bar.value(), bar.maximum()) == (True, 1, 3)
+    assert confirmation.answer.brief.rating is Rating.UNKNOWN
+    assert not confirmation.buttons.main.isEnabled()
+    confirmation.buttons.cancel.click()
+    assert calculation.cancelled()
+    assert not admin.applied
 
 
 def _begin_three_moves(admin):

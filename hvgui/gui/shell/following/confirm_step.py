@@ -18,9 +18,15 @@ from hvgui.cluster.values.units import NANOSECONDS, format_seconds
 from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.following.obstacle_boxes import ObstacleBoxes
-from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward
+from hvgui.gui.shell.following.step_answer import (
+    describe_proposal,
+    describe_rehearsal,
+    describe_rehearsed_step,
+    verdict_afterward,
+)
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
 from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -56,6 +62,7 @@ if TYPE_CHECKING:
 
 _WIDTH = 720
 _PROGRESS_PIXELS = 8
+_PROGRESS_MS = 200
 _TYPING_MS = 700
 _MAX_GUEST_SECONDS = 4 * 3600
 _PATIENCE_NS = 10 * NANOSECONDS
@@ -105,9 +112,10 @@ class ConfirmStep(QuestionDialog):
         self._asked_ns = 0
         self._checked_ns = 0
         self._preparing: Future[StepProposal] | None = None
-        self._is_sending = False
+        self._sending: Future[str] | None = None
         self._step_ids: tuple[str, ...] = ()
         self._typing = DeferredCall("check a step again", self, self._check, _TYPING_MS)
+        self._progress_timer = timer("show progress of a rehearsal", self, self._show_rehearsal, _PROGRESS_MS)
         self._add_parts()
         bridge.frame_arrived.connect(self._show_age)
         bridge.frame_arrived.connect(self._show_wait)
@@ -307,6 +315,7 @@ class ConfirmStep(QuestionDialog):
             accepted_keys=self.obstacles.accepted_keys,
         )
         self._bridge.follow(self._preparing, self._on_proposal)
+        self._progress_timer.start()
 
     def _why_no_guest_time(self) -> str:
         why_not = self.guest_time.why_unread()
@@ -323,6 +332,29 @@ class ConfirmStep(QuestionDialog):
         if awaited != self.answer.brief.sentence:
             self.answer.show_sentence(awaited)
         self._offer.setVisible(self._bridge.present_ns - self._asked_ns >= _PATIENCE_NS)
+
+    def _show_rehearsal(self) -> None:
+        """Say how far a sequence has been tried. Sending tries it again if the cluster has changed."""
+        awaited = self._sending or self._preparing
+        if awaited is None or awaited.done():
+            return
+        self._progress_timer.start()
+        rehearsal = self._gate.rehearsal_of(awaited)
+        if rehearsal is None:
+            return
+        if awaited is self._sending:
+            self.buttons.set_main_button(self._send_text(), describe_rehearsed_step(rehearsal), is_waiting=True)
+            return
+        self._withdraw_offer()
+        self._progress.setRange(0, rehearsal.step_count)
+        self._progress.setValue(rehearsal.done_count)
+        if (brief := describe_rehearsal(rehearsal)) != self.answer.brief:
+            self.answer.show_brief(brief)
+
+    def _withdraw_offer(self) -> None:
+        if self.go_on_button.hasFocus():
+            self.buttons.cancel.setFocus()
+        self._offer.hide()
 
     def _go_on(self) -> None:
         self.buttons.cancel.setFocus()
@@ -362,9 +394,7 @@ class ConfirmStep(QuestionDialog):
         proposal = self.proposal = answer.result()
         self.obstacles.show_obstacles(proposal.accepted)
         self._progress.hide()
-        if self.go_on_button.hasFocus():
-            self.buttons.cancel.setFocus()
-        self._offer.hide()
+        self._withdraw_offer()
         # The dialog never shrinks, so it mustn't make room for rows that this step doesn't have.
         for row in (self.change, self.afterward):
             row.hide()
@@ -453,17 +483,19 @@ class ConfirmStep(QuestionDialog):
             self._check()
             return
         self._step_ids = tuple(part.id for part in proposal.every_step)
-        self._set_sending(True)
+        sending = self._gate.send(proposal)
+        self._set_sending(sending)
         self.buttons.set_main_button(self._send_text(), tr("Sending..."), is_waiting=True)
-        self._bridge.follow(self._gate.send(proposal), self._on_sent)
+        self._bridge.follow(sending, self._on_sent)
+        self._progress_timer.start()
 
-    def _set_sending(self, is_sending: bool) -> None:
-        self._is_sending = is_sending
+    def _set_sending(self, sending: Future[str] | None) -> None:
+        self._sending = sending
         for part in (self.line, self.guest_time, self.obstacles, self.buttons.cancel):
-            part.setEnabled(not is_sending)
+            part.setEnabled(sending is None)
 
     def _on_sent(self, answer: Future[str]) -> None:
-        self._set_sending(False)
+        self._set_sending(None)
         if not self._show_if_refused(answer):
             self._bridge.look_at_steps()
             self._bridge.step_sent.emit(self._wanted, self._step_ids)
@@ -486,7 +518,7 @@ class ConfirmStep(QuestionDialog):
 
     def reject(self) -> None:
         """Close, unless it's too late to say that nothing is sent."""
-        if not self._is_sending:
+        if self._sending is None:
             super().reject()
 
     def done(self, result: int) -> None:

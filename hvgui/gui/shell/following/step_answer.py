@@ -42,7 +42,7 @@ from hvgui.real_cluster.steps.confirmation.cautions import (
     with_redundancy_as_warning,
 )
 from hvgui.real_cluster.steps.confirmation.difference.duration import StepDuration, add_durations
-from hvgui.real_cluster.steps.confirmation.proposal import StepProposal
+from hvgui.real_cluster.steps.confirmation.proposal import RehearsalProgress, StepProposal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.readings.file_places import format_freed
 from hvgui.requests.checks.vms.partner_checks import warning_of
@@ -72,6 +72,19 @@ def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Rem
     if job_verdict is not None and before_a_step(job_verdict.rating).rank > brief.rating.rank:
         brief = extended(brief, [replace(job_verdict, rating=before_a_step(job_verdict.rating))])
     return _with_last_partners(brief, proposal)
+
+
+def describe_rehearsal(rehearsal: RehearsalProgress) -> Brief:
+    """Return what is known before the answer. It has no color, because the next step may still be refused."""
+    if freed := format_freed(rehearsal.frees):
+        headline = tr("If all {count} moves succeed, they free about {space}.", count=rehearsal.step_count, space=freed)
+        return Brief(headline, Rating.UNKNOWN, outcome=describe_rehearsed_step(rehearsal))
+    return Brief(describe_rehearsed_step(rehearsal), Rating.UNKNOWN)
+
+
+def describe_rehearsed_step(rehearsal: RehearsalProgress) -> str:
+    """Return `Rehearsing step 3 of 50...`."""
+    return tr("Rehearsing step {number} of {count}...", number=rehearsal.done_count + 1, count=rehearsal.step_count)
 
 
 def _list_answers(proposal: StepProposal) -> tuple[AfterwardAnswer, ...]:

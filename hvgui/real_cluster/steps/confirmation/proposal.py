@@ -1,7 +1,9 @@
 """Prepares a step for its confirmation: the forecast, the cluster afterward, the way back, and the runbook's step."""
 
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -145,6 +147,23 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
         return qualified("\n".join((*self.answers, *self.step.run)))
 
 
+class RehearsalProgress(NamedTuple):
+    """What is known of a sequence while its steps are being tried."""
+
+    step_count: int
+    frees: tuple[FreedSpace, ...]
+    """What the steps free if all of them succeed."""
+    done_count: int = 0
+
+
+def progress_at_start(requests: Sequence[Request], cluster: Cluster) -> RehearsalProgress | None:
+    """Return what is known before the rehearsal. None: the requests are tried together, so nothing can be counted."""
+    if not is_sequence(requests):
+        return None
+    frees = (space for request in requests for space in kind_for(request).freed_space(request, cluster))
+    return RehearsalProgress(len(requests), tuple(frees))
+
+
 def requests_in(requested: Asked) -> tuple[Request, ...]:
     """Return one request or several as a tuple."""
     if isinstance(requested, tuple):
@@ -154,36 +173,44 @@ def requests_in(requested: Asked) -> tuple[Request, ...]:
 
 def proposal_from_state(
     data: bytes,
-    _on_progress: ProgressCallback,
+    on_progress: ProgressCallback,
     requested: Asked,
     values: Mapping[str, str],
     drained_vms: Mapping[NodeId, frozenset[VmId]] | None = None,
 ) -> StepProposal:
-    """Try allowed requests on a saved state. `values` answer their steps' questions. Raises LabError."""
+    """Try allowed requests on a saved state. `values` answer their steps' questions. Raises LabError.
+
+    `on_progress` gets the share of a sequence's steps that have been tried.
+    """
     requests = requests_in(requested)
     world = saved_world.restore(data)
     if is_sequence(requests):
-        return _rehearse_sequence(world, requests, values)
+        return _rehearse_sequence(world, requests, values, on_progress)
+    pause = partial(on_progress, 0.0)
     try:
-        return _rehearse(world, requests, values, drained_vms or {})
+        return _rehearse(world, requests, values, drained_vms or {}, pause)
     except LabError:
         if (failback := failback_in(requests)) is None:
             raise
     world = saved_world.restore(data)
     plain = after_failed_rehearsal(failback, world.cluster)
-    return replace(_rehearse(world, (plain.request,), values, {}), news=(plain.remark,))
+    return replace(_rehearse(world, (plain.request,), values, {}, pause), news=(plain.remark,))
 
 
-def _rehearse_sequence(world: World, requests: tuple[Request, ...], values: Mapping[str, str]) -> StepProposal:
+def _rehearse_sequence(
+    world: World, requests: tuple[Request, ...], values: Mapping[str, str], on_progress: ProgressCallback
+) -> StepProposal:
     """Try steps one after the other, so that a VM isn't shut down for a change that would then be refused."""
     first_cluster = world.cluster.fork()
     proposals = []
     rehearsed_steps: list[RehearsedStep] = []
     before = first_cluster
-    for request in requests:
+    for done_count, request in enumerate(requests):
+        pause = partial(on_progress, done_count / len(requests))
+        pause()
         if problems := objections(request, world.cluster):
             raise LabError(f"Nothing was sent, because of this step: {request.title(world.cluster)}. {problems[0]}")
-        proposals.append(_rehearse(world, (request,), values, {}))
+        proposals.append(_rehearse(world, (request,), values, {}, pause))
         after = world.cluster.fork()
         rehearsed_steps += _list_vm_steps(proposals[-1], before, after)
         before = after
@@ -201,13 +228,14 @@ def _rehearse(
     requests: tuple[Request, ...],
     values: Mapping[str, str],
     drained_vms: Mapping[NodeId, frozenset[VmId]],
+    pause: Callable[[], None],
 ) -> StepProposal:
-    """Try requests together. The world is left as it is after them."""
+    """Try requests together. The world is left as it is after them. `pause` may raise an exception to cancel."""
     requested: Asked = requests
     if len(requests) == 1:
         requested = requests[0]  # Only the forecast of a single request has a range.
     before = world.cluster.fork()
-    expected = forecast(world, requested, is_patient=True)
+    expected = forecast(world, requested, pause=pause, is_patient=True)
     if expected.result != "succeeded":
         raise LabError(f"Nothing was sent, because the forecast isn't a success. {expected.message}")
     seconds = _seconds_to_rehearse(world, requests, expected)
