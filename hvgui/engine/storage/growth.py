@@ -45,12 +45,14 @@ def tick(world: World) -> None:
     """Update the sizes of disk files at every full minute."""
     if not is_due(world):
         return
-    rates = world.guests.wanted_now(Use.GROWTH, world.cluster, world.random_key).tolist()
+    rates = world.guests.wanted_now(Use.GROWTH, world.cluster, world.random_key)
+    if not (rates.any() or world.cluster.has_snapshots):
+        return
     turns = 1 if len(rates) <= FEW_VMS else 10
     turn = world.guests.tick // BOOKED_EVERY_SECONDS % turns
-    for vm_id in [vm.id for vm in running_vms(world, turn, turns) if rates[vm.id] > 0.0 or rewrites(vm)]:
+    for vm_id in [vm.id for vm in running_vms(world, turn, turns) if rates.item(vm.id) > 0.0 or rewrites(vm)]:
         # The record is read again, because a disk that the VM shares may have grown in this loop.
-        _grow(world, world.cluster.vms[vm_id], rates[vm_id], float(BOOKED_EVERY_SECONDS * turns))
+        _grow(world, world.cluster.vms[vm_id], rates.item(vm_id), float(BOOKED_EVERY_SECONDS * turns))
 
 
 def running_vms(world: World, turn: int = 0, turns: int = 1) -> list[VirtualMachine]:

@@ -113,6 +113,8 @@ class SideEffectWatch:
             world.cluster,
             lambda: self._without_night.cluster_at(world.now_ns, self._is_late) or before,
             asks_failures=False,
+            # A margin that warns again still speaks for what is observed of it.
+            told=() if observes else told,
         )
         if not observes:
             return warnings_among(answers)

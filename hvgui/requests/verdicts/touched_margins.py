@@ -3,7 +3,7 @@
 A gap here costs a check mark, and never a warning.
 """
 
-from collections.abc import Collection, Hashable, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
@@ -18,21 +18,28 @@ _Change = tuple[VirtualMachine | None, VirtualMachine]
 """A VM before a job and after it. None: the job has created it."""
 
 
-def find_touched(before: Cluster, after: Cluster) -> dict[StandingQuestion, Collection[Hashable]]:
-    """Return the nodes, SANs and places of each question. For failover, any node stands for the whole cluster."""
-    earlier = before.vms.get
-    changes = [(earlier(vm.id), vm) for vm in after.vms.values() if vm is not earlier(vm.id)]
-    running = [(old if old and old.assigned_bytes else None, new) for old, new in changes if new.assigned_bytes]
-    memory = {new.owner for old, new in running if old is None or _memory_claim(old) != _memory_claim(new)}
-    processors = {new.owner for old, new in running if old is None or _processor_claim(old) != _processor_claim(new)}
-    failover = {new.owner for old, new in running if old is None or _failover_claim(old) != _failover_claim(new)}
-    return {
-        StandingQuestion.FAILOVER: failover,
-        StandingQuestion.MEMORY: memory,
-        StandingQuestion.PROCESSORS: processors,
-        StandingQuestion.STORAGE: set(_list_sans(before, after, running)),
-        StandingQuestion.SPACE: list(dict.fromkeys(filter(None, _list_places(after, changes)))),
-    }
+class TouchedMargins:
+    """What a job touches. Each question goes through all changed VMs, so it's only answered if it's asked."""
+
+    def __init__(self, before: Cluster, after: Cluster) -> None:
+        self._before = before
+        self._after = after
+        earlier = before.vms.get
+        self._changes = [(earlier(vm.id), vm) for vm in after.vms.values() if vm is not earlier(vm.id)]
+        self._running = [
+            (old if old and old.assigned_bytes else None, new) for old, new in self._changes if new.assigned_bytes
+        ]
+
+    def of(self, question: StandingQuestion) -> Collection[Hashable]:
+        """Return the nodes, SANs or places of a question. For failover, any node stands for the whole cluster."""
+        if question is StandingQuestion.STORAGE:
+            return set(_list_sans(self._before, self._after, self._running))
+        if question is StandingQuestion.SPACE:
+            return list(dict.fromkeys(filter(None, _list_places(self._after, self._changes))))
+        claim = _CLAIMS.get(question)
+        if claim is None:
+            return ()
+        return {new.owner for old, new in self._running if old is None or claim(old) != claim(new)}
 
 
 def _memory_claim(vm: VirtualMachine) -> object:
@@ -48,6 +55,13 @@ def _failover_claim(vm: VirtualMachine) -> object:
     return vm.owner, vm.memory.settings, vm.vcpus, vm.highly_available, binding_places
 
 
+_CLAIMS: dict[StandingQuestion, Callable[[VirtualMachine], object]] = {
+    StandingQuestion.FAILOVER: _failover_claim,
+    StandingQuestion.MEMORY: _memory_claim,
+    StandingQuestion.PROCESSORS: _processor_claim,
+}
+
+
 def _space_claim(disk: VirtualDisk) -> object:
     """A disk that stays where it is has another parent if its base image was copied there."""
     return disk.key, disk.kind, disk.size_bytes, disk.parent
@@ -57,7 +71,10 @@ def _list_sans(before: Cluster, after: Cluster, running: Sequence[_Change]) -> I
     """Yield the SANs that get more of a guest's operations."""
     earlier_sans = SanFinder(before)
     sans = SanFinder(after)
+    has_same_sans = sans.finds_the_same_as(earlier_sans)
     for old, new in running:
+        if has_same_sans and old is not None and old.disks is new.disks and old.load is new.load:
+            continue
         has_same_load = old is not None and old.load.disk_iops == new.load.disk_iops
         earlier_shares = dict(earlier_sans.shares_of(old)) if old is not None and has_same_load else {}
         yield from (san for san, share in sans.shares_of(new) if share > earlier_shares.get(san, 0.0))
@@ -69,9 +86,10 @@ def _list_places(cluster: Cluster, changes: Sequence[_Change]) -> Iterator[Stora
         if old is None or (new.assigned_bytes and not old.assigned_bytes):
             yield from places_of(cluster, disks_and_folders(new))
             continue
-        known = set(map(_space_claim, old.disks))
-        yield from places_of(cluster, (disk for disk in new.disks if _space_claim(disk) not in known))
-        yield from places_of(cluster, _list_filled_disks(old, new))
+        if new.disks is not old.disks:
+            known = set(map(_space_claim, old.disks))
+            yield from places_of(cluster, (disk for disk in new.disks if _space_claim(disk) not in known))
+            yield from places_of(cluster, _list_filled_disks(old, new))
         if new.folders != old.folders:
             yield from _places_of_moved_folders(cluster, old, new)
         if new.assigned_bytes and file_bytes_at_boot(cluster.profile, new) > file_bytes_at_boot(cluster.profile, old):

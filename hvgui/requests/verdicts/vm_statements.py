@@ -94,8 +94,8 @@ def broken_rules(cluster: Cluster) -> Iterator[Statement]:
 def broken_classes(cluster: Cluster) -> dict[str, dict[NodeId, list[VmId]]]:
     """Return the running VMs of each anti-affinity class of which some share a node, by their node."""
     classes: dict[str, dict[NodeId, list[VmId]]] = {}
-    for vm in cluster.vms.values():
-        if vm.anti_affinity and vm.state.holds_memory:
+    for vm in map(cluster.vms.__getitem__, cluster.vms_with_class):
+        if vm.state.holds_memory:
             for name in dict.fromkeys(vm.anti_affinity):
                 classes.setdefault(name, {}).setdefault(vm.owner, []).append(vm.id)
     return {name: by_node for name, by_node in classes.items() if any(len(vms) > 1 for vms in by_node.values())}
