@@ -111,6 +111,8 @@ def test_claims_and_classes_match_the_records(
         assert cluster.reserved_percent_on(node) == sum(reserves.values())
         near = {*cluster.vms_on(node), *(task.vm for task in arriving)}
         assert {vm for vm in vms if cluster.is_on_or_bound_for(vm, node)} == near
+        assert cluster.vm_set_on(node) == {vm.id for vm in vms.values() if vm.owner == node}
+        assert cluster.vms_with_class == sorted(vm.id for vm in vms.values() if vm.anti_affinity)
         for name in "123":
             assert cluster.vms_of_class(name) == {vm.id for vm in vms.values() if name in vm.anti_affinity}
 

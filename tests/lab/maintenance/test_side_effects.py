@@ -15,6 +15,7 @@ from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.side_effects import SideEffectWatch, _down_together
+from hvgui.requests.verdicts.afterward import judge_afterward
 from tests.harness.answers.left_behind import dynamic_vm, lab_of, nodes_of, static_vm
 from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, change_nodes
 from tests.harness.inventories.read_in_full import full_inventory, imported, vm_in
@@ -184,6 +185,27 @@ def test_kept_moments_are_judged_as_they_would_be_at_once(max_observed: int, mon
     monkeypatch.setattr(SideEffectWatch, "look", look_and_judge)
 
     assert findings_of(lab, FindingKind.SIDE_EFFECT, (NODE1, NODE2)) == later != []
+
+
+def test_margin_that_has_warned_is_not_judged_again_and_the_findings_stay_the_same(monkeypatch) -> None:
+    monkeypatch.setattr("hvgui.lab.maintenance.side_effects._MAX_VMS_OBSERVED", 1)
+    lab = lab_of(nodes_of("AB", 64, "2022") + PEAKING)
+    warnings = []
+
+    def findings_if(**forced) -> list[NightFinding]:
+        def judge(*clusters, **options):
+            answers = judge_afterward(*clusters, **options | forced)
+            warnings.extend(answer.code for answer in answers if answer.warns)
+            return answers
+
+        warnings.clear()
+        monkeypatch.setattr("hvgui.lab.maintenance.side_effects.judge_afterward", judge)
+        return findings_of(lab, FindingKind.SIDE_EFFECT, (NODE1, NODE2))
+
+    findings = findings_if()
+    assert warnings == ["short-at-peak"]
+    assert findings_if(told=()) == findings
+    assert warnings == ["short-at-peak", "short-at-peak"]
 
 
 @pytest.mark.extended
