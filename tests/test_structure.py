@@ -1,8 +1,11 @@
 """The layout of the source: matching names for requests and their handlers, and no import circles."""
 
+import ast
 import graphlib
 import subprocess
 import sys
+from collections.abc import Iterator
+from pathlib import Path
 
 import grimp
 import pytest
@@ -45,6 +48,42 @@ def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) ->
     # `hvgui.Lab` is imported on first use, after the package itself is complete.
     order = graphlib.TopologicalSorter(imports | {"hvgui": imports["hvgui"] - {"hvgui.simulation"}})
     assert len(list(order.static_order())) == len(imports)
+
+
+def _used_while_importing(node: ast.AST, *, reads_annotations: bool = False) -> Iterator[str]:
+    match node:
+        case ast.Name():
+            yield node.id
+        case ast.FunctionDef():
+            for part in (*node.decorator_list, *node.args.defaults, *filter(None, node.args.kw_defaults)):
+                yield from _used_while_importing(part)
+        case ast.ClassDef():
+            # A record, a dataclass and a named tuple read their annotations.
+            for part in (*node.bases, *node.decorator_list, *node.body):
+                yield from _used_while_importing(part, reads_annotations=bool(node.bases or node.decorator_list))
+        case ast.AnnAssign():
+            for part in filter(None, (node.value, reads_annotations and node.annotation)):
+                yield from _used_while_importing(part)
+        case ast.Lambda() | ast.TypeAlias():
+            pass
+        case _:
+            for part in ast.iter_child_nodes(node):
+                yield from _used_while_importing(part)
+
+
+@pytest.mark.thorough
+@needs_lazy_imports
+def test_no_module_resolves_its_lazy_imports_by_being_imported() -> None:
+    """The keyword would promise what doesn't happen. A type that only a field names is imported for type checking."""
+    root = Path(__file__).resolve().parents[1]
+    resolved = {}
+    for path in (root / "hvgui").rglob("*.py"):
+        module = ast.parse(path.read_bytes())
+        statements = [statement for statement in module.body if getattr(statement, "is_lazy", False)]
+        lazy_names = {alias.asname or alias.name for statement in statements for alias in statement.names}
+        if lazy_names and (used := lazy_names.intersection(_used_while_importing(module))):
+            resolved[path.relative_to(root).as_posix()] = sorted(used)
+    assert resolved == {}
 
 
 _IMPORT_EAGERLY = """

@@ -6,14 +6,11 @@ the last place of the true value.
 """
 
 import math
-from typing import TYPE_CHECKING
 
 lazy import numpy as np
+lazy from numpy.typing import NDArray
 
-if TYPE_CHECKING:  # The start page needs this module, and is painted before numpy is loaded.
-    from numpy.typing import NDArray
-
-    _Values = NDArray[np.float64]
+type _Values = NDArray[np.float64]
 
 
 _LN2_HIGH = 0.693145751953125

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
@@ -36,7 +36,6 @@ lazy from hvgui.gui.settings.node_pages.load_page import NodeLoadPage
 lazy from hvgui.gui.settings.node_pages.misconfiguration_page import MisconfigurationPage
 lazy from hvgui.gui.settings.node_pages.place_pages import SiteAndRackPage, VotePage
 lazy from hvgui.gui.settings.node_pages.processors_page import NodeProcessorsPage
-lazy from hvgui.gui.settings.page import SettingsPage
 lazy from hvgui.gui.settings.storage_pages import (
     FileSystemPage,
     LunPage,
@@ -57,6 +56,9 @@ lazy from hvgui.gui.settings.vm_pages.network_page import AdaptersPage
 lazy from hvgui.gui.settings.vm_pages.processor_page import ProcessorPage
 lazy from hvgui.gui.settings.vm_pages.resiliency_page import VmResiliencyPage
 lazy from hvgui.gui.settings.vm_pages.tags_page import TagsPage
+
+if TYPE_CHECKING:
+    from hvgui.gui.settings.page import SettingsPage
 
 
 class ListedPage(CommandPage, frozen=True, kw_only=True):

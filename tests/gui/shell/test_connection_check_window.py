@@ -18,7 +18,7 @@ def test_failure_is_explained_saved_and_gone_after_its_remedy(
     cluster = CheckedCluster()
     cluster.wmi.failures["HV02", "Msvm_MigrationJob"] = DENIED | {"message": "<b>Accès refusé"}
     monkeypatch.setattr(connect_dialog, "find_powershell", lambda: "powershell")
-    monkeypatch.setattr("hvgui.real_cluster.checking.real_check.check_connection", cluster.check)
+    monkeypatch.setattr("hvgui.gui.shell.following.connect_dialog.check_connection", cluster.check)
     page = ConnectPage(print, "a;b", "")
     qtbot.addWidget(page)
     assert not page.check.isEnabled()

@@ -42,7 +42,7 @@ def room_for(size_bytes: int) -> Iterator[None]:
 @pytest.fixture(autouse=True)
 def _without_other_files(monkeypatch: pytest.MonkeyPatch) -> None:
     """Unlike a full disk, the limit also applies to shared memory, and would cut compiled modules short."""
-    monkeypatch.setattr("multiprocessing.sharedctypes.RawArray", lambda kind, length: (kind * length)())
+    monkeypatch.setattr("hvgui.lab.workers.progress.RawArray", lambda kind, length: (kind * length)())
     monkeypatch.setattr("hvgui.lab.workers.process_pool.RawValue", lambda kind, value: kind(value))
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
 

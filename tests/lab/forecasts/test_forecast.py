@@ -309,7 +309,7 @@ def test_failing_forecast_does_not_affect_others(record: ClusterRecord, monkeypa
     def fail(*_: object) -> Forecast:
         raise ZeroDivisionError("a bug")
 
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast.forecast_of", fail)
+    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.forecast_of", fail)
     pool = ForecastPool(Inline())
     broken = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE)
     assert isinstance(broken.exception(0), ZeroDivisionError)
@@ -334,7 +334,7 @@ def test_a_session_forecasts_in_another_process_and_ends_it(record: ClusterRecor
 def test_closing_does_not_wait_for_a_long_forecast(
     record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast.forecast_of", endless_forecast)
+    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.forecast_of", endless_forecast)
     session = Session.new(record, path=tmp_path / "lab.hvlab")
     answer = session.forecast(MIGRATE)
     while session.work():

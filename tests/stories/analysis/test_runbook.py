@@ -12,7 +12,6 @@ from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.model import question_thread
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
@@ -57,7 +56,7 @@ def test_completed_steps_are_saved_as_a_runbook(
 def test_steps_of_a_large_lab_are_found_in_a_worker(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(question_thread, "MAX_VMS_ON_THREAD", 0)
+    monkeypatch.setattr("hvgui.gui.widgets.worker_thread.MAX_VMS_ON_THREAD", 0)
     app = furnished(small_record(profile=PROFILES["2019"]))
     bridge = app.window.context.bridge
     assert bridge is not None

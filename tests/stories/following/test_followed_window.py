@@ -27,7 +27,7 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
-from hvgui.gui.shell.following import connect_dialog, connecting, rehearsing
+from hvgui.gui.shell.following import connect_dialog, connecting
 from hvgui.gui.shell.following.connect_dialog import ConnectPage
 from hvgui.gui.shell.following.notifications import Notifier
 from hvgui.gui.shell.menus.all_commands import COMMANDS
@@ -255,7 +255,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     window, context = followed.window, followed.window.context
     assert followed.window.windowTitle() == f"{record.name}: Practice cluster (simulated) - hvgui"
     asked: list[object] = []
-    monkeypatch.setattr(rehearsing, "open_rehearsal", lambda *_: None)
+    monkeypatch.setattr("hvgui.gui.shell.following.controls.open_rehearsal", lambda *_: None)
     monkeypatch.setattr(followed.session, "submit", asked.append)
     monkeypatch.setattr(followed.gate, "send", asked.append)
     prepare = followed.gate.prepare
@@ -370,8 +370,7 @@ def test_failed_connection_says_why_and_can_be_tried_again(
 ) -> None:
     app, sources = newcomer.app, iter((_DeniedSource, SteppedSource))
     monkeypatch.setattr(
-        connecting,
-        "follow_cluster",
+        "hvgui.gui.shell.opening.follow_cluster",
         lambda _, report: connecting._follow(next(sources)(SimulatedCluster(record)), PracticeSender(print), report),
     )
     monkeypatch.setattr(connect_dialog, "find_powershell", lambda: None)

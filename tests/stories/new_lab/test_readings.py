@@ -15,7 +15,6 @@ from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChan
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, InventorySource
 from hvgui.gui.features.new_lab.readings_dialog import ReadingsPage
-from hvgui.gui.model import question_thread
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, drive_ref
 from hvgui.gui.shell.application import Application
@@ -84,7 +83,7 @@ def test_lab_of_an_earlier_version_has_its_first_state_as_a_reading(
     monkeypatch: pytest.MonkeyPatch,
     max_vms_on_thread: int,
 ) -> None:
-    monkeypatch.setattr(question_thread, "MAX_VMS_ON_THREAD", max_vms_on_thread)
+    monkeypatch.setattr("hvgui.gui.widgets.worker_thread.MAX_VMS_ON_THREAD", max_vms_on_thread)
     app = furnished(replace(read_inventory(INVENTORIES / "november.json").record, readings=Readings()))
     run_command(app, "file.readings")
     readings = visible_widget(app, ReadingsPage)

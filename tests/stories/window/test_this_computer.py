@@ -68,7 +68,7 @@ def _answer_with(monkeypatch: pytest.MonkeyPatch, **tables: object) -> list[str]
         source = AsSteppedSource(scripted_host(name, **tables))
         return connecting._follow(source, SimpleNamespace(find=None, close=lambda: None), report)
 
-    monkeypatch.setattr(connecting, "follow_cluster", follow_cluster)
+    monkeypatch.setattr("hvgui.gui.shell.opening.follow_cluster", follow_cluster)
     return names
 
 
