@@ -38,8 +38,9 @@ def has_only_new_space(before: Volume | NodeDrive, place: Volume | NodeDrive) ->
     """Return whether a volume or a node's drive differs in nothing but its used space."""
     if isinstance(place, Volume):
         return isinstance(before, Volume) and replace(before, used_bytes=place.used_bytes) == place
-    was_read = before.free_bytes is not None
-    return isinstance(before, NodeDrive) and was_read and replace(before, free_bytes=place.free_bytes) == place
+    if not isinstance(before, NodeDrive) or before.free_bytes is None:
+        return False
+    return replace(before, free_bytes=place.free_bytes) == place
 
 
 def is_drift_due(pace: Pace, since_ns: int, seconds: float = DRIFT_SECONDS) -> bool:
