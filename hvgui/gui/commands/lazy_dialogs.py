@@ -126,7 +126,7 @@ class DialogAssembly(RankedWork):
 
     @property
     def is_awaited(self) -> bool:
-        """Whether it has steps left."""
+        """Whether the assembly has steps left."""
         return self in _UNFINISHED
 
     def begin(self, steps: Steps) -> None:

@@ -97,6 +97,7 @@ def test_long_answer_does_not_leave_the_background_stale(bridge):
     badge.answer()
     badge.query.ask()
     assert len(badge.sent) == 1, "with an answer, it has time again"
+    badge.query.cancel()
 
 
 def test_question_of_a_deleted_dialog_holds_nothing_up(bridge):
@@ -145,6 +146,7 @@ def test_dialog_that_is_being_built_goes_before_the_windows_own_questions(window
     assert is_user_waiting()
     assembly.finish()
     assert not is_user_waiting()
+    badge.query.cancel()
 
 
 @pytest.mark.parametrize(("depth", "is_background"), [(Depth.FIRST_LOOK, True), (Depth.COMPLETE, False)])

@@ -17,7 +17,7 @@ class RankedWork(QObject):
 
     @property
     def is_awaited(self) -> bool:
-        """Whether the user is waiting for it now."""
+        """Whether the user is waiting for this work now."""
         raise NotImplementedError
 
     def give_way(self) -> None:
