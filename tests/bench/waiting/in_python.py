@@ -125,6 +125,8 @@ def storm_feature() -> dict:
 
 
 def measure_python(name: str, wanted: list[str], limit: int) -> None:
+    # These rows time the work. What a program waits for its modules is in `example`, and in each command's row.
+    sys.set_lazy_imports_filter(lambda importer, _name, _members: not importer.startswith("hvgui"))
     features = storm_feature() if name == "none" else python_features(name)
     for feature in wanted:
         if child := os.fork():  # No feature finds what another has cached.

@@ -156,3 +156,22 @@ def test_health_is_background_work_unless_its_page_is_shown(window, depth, is_ba
     health.watch(depth)
     assert health._look.is_background is is_background
     health.stop()
+
+
+def test_graphs_that_the_start_page_has_loaded_are_not_waited_for_again(bridge, monkeypatch):
+    monkeypatch.setattr(Pacing, "is_preloading", False)
+    monkeypatch.setattr(preloader, "QtCore", object)
+    monkeypatch.setattr(preloader, "QtGui", object)
+    monkeypatch.setattr(preloader, "QtWidgets", object)
+    loader = preloader.Preloader(bridge)
+    loader._is_needed = True
+    loader.start_before_lab()
+    assert Pacing.is_preloading
+    loader._slices.finish()
+    loader.pause()
+
+    loader.start()
+    assert not Pacing.is_preloading
+    loader.stop()
+    loader.start_before_lab()
+    assert not loader._slices.is_busy, "a lab is being opened, or is open"
