@@ -17,9 +17,10 @@ from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.vms.import_vm.kept_failures import KeptFailures
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.drift import DRIFT_SECONDS
-from hvgui.gui.model.forecast_basis import MAX_AGE_SECONDS
+from hvgui.gui.model.forecast_basis import MAX_AGE_SECONDS, ForecastBasis
 from hvgui.lab.drafts.draft import CheckedRequest, Draft
 from hvgui.lab.forecasts.preview import Preview
+from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -179,6 +180,14 @@ def test_forecast_does_not_rest_while_a_task_runs(draft: OpenDraft) -> None:
     draft.let_pass(1)
 
     assert draft.timer.isActive()
+
+
+def test_forecast_of_a_followed_cluster_never_rests(draft: OpenDraft) -> None:
+    assert ForecastBasis(draft.bridge).holds
+
+    draft.session.following = FollowingStatus("OFFICE", is_connected=True)
+    draft.let_pass(1)
+    assert not ForecastBasis(draft.bridge).holds
 
 
 def test_draft_is_drawn_for_each_measurement_and_not_between_them(draft: OpenDraft) -> None:
