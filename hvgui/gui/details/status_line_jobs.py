@@ -10,8 +10,8 @@ from shiboken6 import isValid
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.vms.commands import load_memory_job
 from hvgui.gui.jobs.listing.open_jobs import Owner, open_jobs_of
+lazy from hvgui.gui.features.vms.memory.job import MemoryJob
 lazy from hvgui.gui.jobs.answers.sent_answer import sent_answer
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ class StatusLineJobs(QObject):
 
     def job_of_memory_change(self, vm: VmId, time_ns: int) -> Job[Any] | None:
         """Return the job of a change of memory that needed no restart, and therefore has no task."""
-        return self._adopt((vm, time_ns), partial(load_memory_job().of_applied_change, self._bridge, vm, time_ns))
+        return self._adopt((vm, time_ns), partial(MemoryJob.of_applied_change, self._bridge, vm, time_ns))
 
     def _adopt(self, key: object, make_job: Callable[[], Job[Any] | None]) -> Job[Any] | None:
         job = self._open_jobs.adopt_for_line(key, make_job)

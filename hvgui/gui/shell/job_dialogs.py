@@ -7,12 +7,12 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, finish_assemblies, open_in_steps
-from hvgui.gui.features.vms.commands import load_memory_job
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.listing.lookup import latest_work_on
 from hvgui.gui.jobs.listing.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.jobs.real_writing.job import WritingJob
+lazy from hvgui.gui.features.vms.memory.job import MemoryJob
 
 
 def open_job(context: CommandContext, work: Task | Operation | Job[Any], *, alone: bool = False) -> bool:
@@ -47,7 +47,7 @@ def open_latest_job(context: CommandContext, vm: VmId) -> None:
     if isinstance(work, Task):
         open_job(context, work)
     elif isinstance(work, Event):
-        _open(load_memory_job().of_applied_change(context.bridge, vm, work.time_ns), vm, context)
+        _open(MemoryJob.of_applied_change(context.bridge, vm, work.time_ns), vm, context)
     elif work is not None:
         _open(work, vm, context)
 

@@ -42,7 +42,7 @@ from hvgui.real_cluster.steps.confirmation.cautions import (
     with_redundancy_as_warning,
 )
 from hvgui.real_cluster.steps.confirmation.difference.duration import StepDuration, add_durations
-from hvgui.real_cluster.steps.confirmation.proposal import RehearsalProgress, StepProposal
+from hvgui.real_cluster.steps.confirmation.proposal import MAX_NAMED_STEPS, RehearsalProgress, StepProposal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.readings.file_places import format_freed
 from hvgui.requests.checks.vms.partner_checks import warning_of
@@ -146,7 +146,7 @@ def _list_remarks_of_step(part: StepProposal) -> Iterator[Remark]:
 
 def _list_details(proposal: StepProposal, cluster: Cluster) -> Iterator[Detail]:
     steps = [part.step for part in proposal.every_step]
-    if proposal.followers:
+    if proposal.followers or len(steps) > MAX_NAMED_STEPS:
         yield Detail("Steps", tuple(step.title for step in steps))
     unseen = (phrase for part in proposal.every_step for phrase in not_checked_unless_refused(cluster, part.request))
     yield not_checked_detail(list(dict.fromkeys((*unseen, *_list_unmeasured(proposal)))))

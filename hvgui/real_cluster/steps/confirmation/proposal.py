@@ -54,6 +54,8 @@ _SETTLING_SECONDS = 60.0
 _MAX_MARGIN_SECONDS = 600.0
 _LONGEST_MERGE_SECONDS = 7 * 86_400.0
 
+MAX_NAMED_STEPS = 5
+
 
 class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """A step that waits for the user's confirmation. It can be sent once."""
@@ -217,10 +219,19 @@ def _rehearse_sequence(
     first, *followers = proposals
     first = replace(first, differences=find_differences(rehearsed_steps))
     if not first.differences:
-        first = replace(first, change=" ".join(f"{proposal.step.title}." for proposal in proposals))
+        first = replace(first, change=name_steps([proposal.step.title for proposal in proposals]))
     all_pasted = _copy_of(proposals, first_cluster, values)
     adds_load = _adds_load(first_cluster, world.cluster)
     return replace(first, followers=tuple(followers), all_pasted=all_pasted, adds_load=adds_load)
+
+
+def name_steps(titles: Sequence[str]) -> str:
+    """Return the titles of several steps as sentences. Of many, it names the first, and the details have all."""
+    named = titles if len(titles) <= MAX_NAMED_STEPS else titles[: MAX_NAMED_STEPS - 2]
+    sentences = [f"{title}." for title in named]
+    if len(named) < len(titles):
+        sentences.append(f"The other {len(titles) - len(named)} steps are under Details.")
+    return " ".join(sentences)
 
 
 def _rehearse(
@@ -410,7 +421,7 @@ def _combined(proposals: Sequence[StepProposal], cluster: Cluster, values: Mappi
         return replace(first, all_pasted=first.pasted)
     all_pasted = _copy_of(proposals, cluster, values)
     way_back = "There is no Undo. Each VM has a step of its own, which goes on if another one fails."
-    change = " ".join(f"{proposal.step.title}." for proposal in proposals)
+    change = name_steps([proposal.step.title for proposal in proposals])
     return replace(first, companions=tuple(companions), change=change, way_back=way_back, all_pasted=all_pasted)
 
 

@@ -16,7 +16,7 @@ from hvgui.exchange.runbook.steps.standalone import StandaloneSteps
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.steps.confirmation import proposal as proposal_module
-from hvgui.real_cluster.steps.confirmation.proposal import proposal_from_state
+from hvgui.real_cluster.steps.confirmation.proposal import name_steps, proposal_from_state
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.console import is_block, with_typable_literals
 from hvgui.requests.core.request_in_lab import requests_in_lab
@@ -165,3 +165,15 @@ def _as_read(cluster):
 
 def _guard_names(step):
     return re.findall(r"(?:Assert|Wait)-\w+", " ".join(map(code_of, step.before)))
+
+
+@pytest.mark.parametrize(
+    ("count", "expected"),
+    [
+        (5, "Move 1. Move 2. Move 3. Move 4. Move 5."),
+        (6, "Move 1. Move 2. Move 3. The other 3 steps are under Details."),
+        (50, "Move 1. Move 2. Move 3. The other 47 steps are under Details."),
+    ],
+)
+def test_long_series_names_only_its_first_steps(count, expected):
+    assert name_steps([f"Move {number}" for number in range(1, count + 1)]) == expected
