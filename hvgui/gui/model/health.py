@@ -68,9 +68,7 @@ class HealthMonitor(QObject):
         self._first: HealthReport | None = None
         self._new_marks: NewMarks | None = None
         self._looked_at = self._pause_ms = self._checked_at = self._check_ms = 0.0
-        self._look = LiveQuery(
-            "look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS, is_background=True
-        )
+        self._look = LiveQuery("look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS)
         self._look.outdated.connect(self._outdate_report)
         self._look.answered.connect(self._show_look)
         self._check = LiveQuery(
@@ -107,7 +105,8 @@ class HealthMonitor(QObject):
         """Say how much is on screen. What isn't shown isn't calculated."""
         if depth is not self._depth:
             self._depth = depth
-            self._look.is_background = depth is not Depth.COMPLETE
+            # A followed cluster's news come from one look to the next, so its looks never wait.
+            self._look.is_background = depth is not Depth.COMPLETE and self._bridge.following is None
             self._look.watch(is_wanted=depth is not Depth.NONE)
             # The badge of a lab that is just opening can wait, so that its thread doesn't hold up the first frames.
             if depth is Depth.COMPLETE or self._first is not None:

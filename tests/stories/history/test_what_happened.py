@@ -270,7 +270,7 @@ def test_imported_logs_are_not_interpreted_on_the_main_thread(
         threads.append(threading.current_thread())
         return interpret(*arguments, **options)
 
-    monkeypatch.setattr(log_account, "account_of_logs", watched)
+    monkeypatch.setattr("hvgui.lab.incidents.imported_logs.account_of_logs", watched)
     morning = Morning(qtbot, furnished(record))
     assert len(morning.view.what_happened().outages) == 1
     run_command(morning.app, "file.readings")
