@@ -10,12 +10,12 @@ from hvgui.cluster.rules.effects import Effect, configuring
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.checks.vms.partner_checks import last_partner_warnings
 from hvgui.requests.checks.vms.role_checks import stopped_role_refusal
-from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.powershell import on_node
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
 from hvgui.requests.core.request import Request, no_such_vm, node_name
 from hvgui.requests.core.traits import Purpose
 from hvgui.requests.findings.request_warnings import with_findings
+lazy from hvgui.requests.core.guesses import obstacles
 
 
 class JoinedRequest(Request, frozen=True):

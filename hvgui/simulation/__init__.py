@@ -24,13 +24,13 @@ A `Lab` holds a simulated cluster and its clock. Time passes only when you let i
 
 from hvgui.simulation.errors import RefusedError, WrongArgumentError, WrongRequestError
 from hvgui.simulation.figures import Figures
-from hvgui.simulation.incidents import LabIncident
 from hvgui.simulation.lab import Lab
 from hvgui.simulation.operations import LabOperation
 from hvgui.simulation.records import Records
 from hvgui.simulation.tasks import LabTask
 lazy from hvgui.simulation.capacity import LabCapacity
 lazy from hvgui.simulation.health import LabHealth, LabHealthFinding
+lazy from hvgui.simulation.incidents import LabIncident
 lazy from hvgui.simulation.maintenance import LabMaintenancePlan
 
 __all__ = [

@@ -14,8 +14,8 @@ from hvgui.cluster.values.names import plural
 from hvgui.engine.state import operations
 from hvgui.engine.state.in_progress import Drain
 from hvgui.requests.checks.migration.host_rules import kept_apart
-from hvgui.requests.checks.nodes.drain_checks import not_clustered, stay_texts
 from hvgui.requests.core.problems import vm_names
+lazy from hvgui.requests.checks.nodes.drain_checks import not_clustered, stay_texts
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -28,10 +28,10 @@ from hvgui.engine.state import operations, record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.in_progress import Return
 from hvgui.requests.checks.migration.migration_checks import free_places, neighbours
-from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
 from hvgui.requests.core.problems import TEMPORARY_CODES, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+lazy from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
 lazy from hvgui.requests.checks.nodes.maintenance_checks import is_protected
 
 if TYPE_CHECKING:

@@ -11,8 +11,8 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.state import record_updates
 from hvgui.requests.failover_rules.reasons import LASTING_CODES, OfflineCode
-from hvgui.requests.failover_rules.rooms import PlainRooms
 lazy from hvgui.requests.failover_rules.placement import Placement, place_resting
+lazy from hvgui.requests.failover_rules.rooms import PlainRooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -16,8 +16,8 @@ from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import HANDLERS
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.preemption import RoomMaking
-from hvgui.requests.failover_rules.rooms import PlainRooms
 from hvgui.requests.vms.lifecycle import SaveVm
+lazy from hvgui.requests.failover_rules.rooms import PlainRooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

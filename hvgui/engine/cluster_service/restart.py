@@ -32,10 +32,10 @@ from hvgui.engine.cluster_service.storage_site_timer import check_storage_site
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import transfers
-from hvgui.requests.checks.memory.memory_files import start_room_problems, with_file_for_boot
 from hvgui.requests.checks.migration.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal_of
+lazy from hvgui.requests.checks.memory.memory_files import start_room_problems, with_file_for_boot
+lazy from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal_of
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -13,7 +13,7 @@ from hvgui.engine.shortcuts.memory_forecast import FastMemory
 from hvgui.engine.shortcuts.storage_layout import FastLayoutReader
 from hvgui.engine.state.in_progress import RefusedMoves
 from hvgui.engine.state.world import World
-from hvgui.requests.failover_rules.rooms import Rooms
+lazy from hvgui.requests.failover_rules.rooms import Rooms
 
 
 class FastWorld(World, kw_only=True, eq=False):

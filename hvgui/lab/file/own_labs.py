@@ -1,8 +1,8 @@
 """The lab files that a program's lab may replace: those that it has opened or saved, until somebody changes them."""
 
 import hashlib
-import sqlite3
 from pathlib import Path
+lazy import sqlite3
 
 import msgspec
 

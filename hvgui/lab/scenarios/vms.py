@@ -38,17 +38,17 @@ from hvgui.cluster.records.vms import FailoverPolicy, VirtualMachine, VmState, m
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import Profile, capabilities, runs_version
 from hvgui.cluster.rules.network.switches import mac_text
-from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT
 from hvgui.cluster.rules.vms.guests import usual_guest
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid
 from hvgui.lab.scenarios.fields import with_given_fields
 from hvgui.lab.scenarios.generations import fit_to_generation
-from hvgui.lab.scenarios.images import find_image, read_image
 from hvgui.lab.scenarios.toml_tables import MAX_VMS, Table, find_matching, find_one, is_pattern, printable_name
 from hvgui.requests.checks.disks.starting_disk import on_image
 from hvgui.requests.failover.resiliency import period_problems
+lazy from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT
+lazy from hvgui.lab.scenarios.images import find_image, read_image
 
 _PLAIN_FIELDS = (
     "owner",

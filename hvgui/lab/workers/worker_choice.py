@@ -30,6 +30,7 @@ class ChoosingExecutor(Executor):
         self._busy: dict[Executor, Future[Any]] = {}
         self._brief: WeakSet[Future[Any]] = WeakSet()
         self._waiting: deque[_Work] = deque()
+        self._warm_up: _Work | None = None
         self._is_shut_down = False
 
     def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
@@ -39,6 +40,15 @@ class ChoosingExecutor(Executor):
     def submit_to_first[T](self, call: Callable[[], T]) -> Future[T]:
         """Like `submit`, for work that the first worker should get if it's idle."""
         return self._enqueue(call, wants_first=True)
+
+    def warm_up(self, call: Callable[[], object]) -> Future[object]:
+        """Prepare the first worker as soon as it has nothing else to do."""
+        work = _Work(call, Future(), wants_first=True)
+        with self._lock:
+            self._warm_up = work
+            self._brief.add(work.answer)
+        self._start_waiting()
+        return work.answer
 
     def expect_end(self, answer: Future[Any]) -> None:
         """Note that some work ends sooner than another process would start, so that the next work waits for it."""
@@ -82,6 +92,9 @@ class ChoosingExecutor(Executor):
     def _take_next(self) -> tuple[Executor, _Work] | None:
         with self._lock:
             idle = [worker for worker in self._workers if worker not in self._busy]
+            if self._warm_up and not (self._waiting or self._is_shut_down) and self._workers[0] in idle:
+                self._waiting.append(self._warm_up)
+                self._warm_up = None
             while idle and self._waiting and not self._is_worth_waiting(idle):
                 work = self._waiting.popleft()
                 if work.answer.set_running_or_notify_cancel():

@@ -15,13 +15,13 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.memory.memory_files import first_without_room
 from hvgui.requests.checks.migration.host_rules import device_problems
 from hvgui.requests.checks.storage.storage_checks import bytes_to_save, joint_save_problems, save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
 from hvgui.requests.failover_rules.reasons import WhyOffline
-from hvgui.requests.failover_rules.refusals import refusal_of
-from hvgui.requests.failover_rules.rooms import PlainRooms
+lazy from hvgui.requests.checks.memory.memory_files import first_without_room
+lazy from hvgui.requests.failover_rules.refusals import refusal_of
+lazy from hvgui.requests.failover_rules.rooms import PlainRooms
 
 _PRIORITIES = tuple(Priority)
 """From the lowest to the highest. Going through an enum takes several times as long."""

@@ -22,7 +22,6 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
-from hvgui.requests.core.guesses import unless_guessed
 from hvgui.requests.core.problems import KnownFault, Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.drives import full_pool_findings, two_copies_findings, weak_drive_findings
@@ -45,6 +44,7 @@ from hvgui.requests.findings.vm_files import changed_image_findings, file_findin
 from hvgui.requests.findings.volumes import volume_findings
 from hvgui.requests.findings.witness import failed_witness_findings, inner_witness_findings
 from hvgui.requests.health.report import HealthFinding
+lazy from hvgui.requests.core.guesses import unless_guessed
 
 Finder = Callable[[Cluster, Effect], Iterator[HealthFinding]]
 """Yields the findings on the objects of an effect. Health gets them from the same code, for the whole cluster."""

@@ -17,13 +17,13 @@ from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_phrase, gap_remed
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
-from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.needs import JobBlindSpot, Needs, UnreadFact
 from hvgui.requests.core.problems import NOT_READ, Problem, capitalized
 from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.findings.action_needs import needs_of
 from hvgui.requests.findings.missing_facts import MissingFact, is_deciding, missing_facts
 from hvgui.requests.findings.request_facts import needs_of_request
+lazy from hvgui.requests.core.guesses import NotKnown
 lazy from hvgui.requests.findings.blind_spots import blind_spots_of, logged_errors_of, subjects_of
 
 _TOPIC_TOLD_BY = {

@@ -22,10 +22,10 @@ from hvgui.requests.checks.migration.migration_checks import (
 )
 from hvgui.requests.checks.migration.move_warnings import live_move_problems, migration_problems
 from hvgui.requests.checks.vms.role_checks import role_move_warnings
-from hvgui.requests.core.guesses import obstacles, unless_guessed
 from hvgui.requests.core.powershell import comment, is_2012, on_role, steps, where_name_is
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import vm_name
+lazy from hvgui.requests.core.guesses import obstacles, unless_guessed
 
 
 class LiveMigrate(JoinedRequest, frozen=True, tag="live-migrate"):

@@ -19,8 +19,6 @@ from hvgui.cluster.rules.vms.roles import role_mates
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
-from hvgui.requests.checks.disks.needed_files import is_off, ruined_disk_warnings
-from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.memory.numa_checks import numa_problems
 from hvgui.requests.checks.migration.host_rules import without_affinity_rules
 from hvgui.requests.checks.migration.migration_checks import (
@@ -39,9 +37,6 @@ from hvgui.requests.checks.migration.migration_checks import (
 from hvgui.requests.checks.migration.move_warnings import single_move_problems
 from hvgui.requests.checks.migration.processor_checks import saved_memory_problems
 from hvgui.requests.checks.read_faults import unknown_cause_warnings
-from hvgui.requests.checks.storage.space_checks import (
-    unread_memory_file_warnings,
-)
 from hvgui.requests.checks.storage.storage_checks import joint_save_problems, save_room_problems, slow_storage_problems
 from hvgui.requests.checks.vms.role_checks import role_move_warnings, role_start_warnings
 from hvgui.requests.checks.vms.start_checks import start_problems
@@ -51,6 +46,11 @@ from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, st
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.vms.lifecycle import StartVm
+lazy from hvgui.requests.checks.disks.needed_files import is_off, ruined_disk_warnings
+lazy from hvgui.requests.checks.memory.memory_files import start_room_problems
+lazy from hvgui.requests.checks.storage.space_checks import (
+    unread_memory_file_warnings,
+)
 lazy from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
 
 _SAVE = 1

@@ -19,7 +19,6 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.effects import Effect, RequestAction, configuring
 from hvgui.cluster.rules.storage.file_users import other_users
-from hvgui.cluster.rules.storage.new_files import UNREAD_FILE
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.rules.storage.volume_space import writing_in
 from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
@@ -31,16 +30,6 @@ from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.disks.added_disk_warnings import mounting_advice, protection_problems
 from hvgui.requests.checks.disks.disk_plan import DiskPlan, DiskToAdd, ExistingDisk, NewDisk, children_of
-from hvgui.requests.checks.disks.disk_slots import bus_problem, slot_text
-from hvgui.requests.checks.disks.needed_files import (
-    needed_file_problems,
-    unread_user_warnings,
-    user_names,
-)
-from hvgui.requests.checks.storage.space_checks import (
-    unread_disks_warnings,
-)
-from hvgui.requests.core.asked_folders import with_folders_asked
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import VM_STATE, VM_STATE_AND_ROLE, Facts, Needs
 from hvgui.requests.core.powershell import (
@@ -65,7 +54,18 @@ from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.storage.add_disk_needs import ADD_DISK_FACTS
 from hvgui.requests.storage.guest_disks import guest_problems
+lazy from hvgui.cluster.rules.storage.new_files import UNREAD_FILE
+lazy from hvgui.requests.checks.disks.disk_slots import bus_problem, slot_text
+lazy from hvgui.requests.checks.disks.needed_files import (
+    needed_file_problems,
+    unread_user_warnings,
+    user_names,
+)
+lazy from hvgui.requests.checks.storage.space_checks import (
+    unread_disks_warnings,
+)
 lazy from hvgui.requests.checks.storage.volume_choice import local_destination
+lazy from hvgui.requests.core.asked_folders import with_folders_asked
 lazy from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 
 _REMOVE_FORMER_DISK = (

@@ -32,26 +32,17 @@ from hvgui.cluster.rules.effects import (
     RequestAction,
     writing,
 )
-from hvgui.cluster.rules.knowledge.assumptions import SmallerDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.base_images import images_below
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
-from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
 from hvgui.cluster.rules.vms.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disks.added_disk_warnings import is_replicated
 from hvgui.requests.checks.disks.disk_plan import MAX_VHD_BYTES, extension, overcommitted_text, overcommitted_warning
-from hvgui.requests.checks.disks.disk_slots import slot_text
-from hvgui.requests.checks.disks.needed_files import needed_file_problems
-from hvgui.requests.checks.storage.space_checks import (
-    shortage,
-    unread_growth_warnings,
-)
 from hvgui.requests.checks.storage.storage_checks import lost_disk
 from hvgui.requests.core.azure_arc import ArcLimit
-from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.needs import Facts, UnreadFact, gap_of_vm
 from hvgui.requests.core.powershell import (
     comment,
@@ -67,7 +58,16 @@ from hvgui.requests.core.powershell import (
 from hvgui.requests.core.problems import NOT_READ, Problem, blockers, warning
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.storage.disks import HardwareRequest
+lazy from hvgui.cluster.rules.knowledge.assumptions import SmallerDisk
+lazy from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
+lazy from hvgui.requests.checks.disks.disk_slots import slot_text
+lazy from hvgui.requests.checks.disks.needed_files import needed_file_problems
+lazy from hvgui.requests.checks.storage.space_checks import (
+    shortage,
+    unread_growth_warnings,
+)
 lazy from hvgui.requests.checks.storage.volume_choice import volume_option
+lazy from hvgui.requests.core.guesses import GuessedRefusal
 
 _EXTENSIBLE = ("NTFS", "ReFS")
 

@@ -22,11 +22,11 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes, one_line
 from hvgui.requests.bases import JoinedRequest
-from hvgui.requests.checks.disks.disk_slots import slot_text
 from hvgui.requests.core.needs import VM_STATE, Facts
 from hvgui.requests.core.powershell import comment, quoted, whole_megabytes
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import no_such_vm, vm_name
+lazy from hvgui.requests.checks.disks.disk_slots import slot_text
 
 FILE_SYSTEMS = ("NTFS", "FAT32", "exFAT")
 MAX_FAT32_BYTES = 32 * 1024 * MIB

@@ -16,14 +16,14 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.disks.disk_slots import slot_text
-from hvgui.requests.checks.storage.space_checks import unread_growth_warnings
 from hvgui.requests.checks.storage.storage_checks import lost_disk
 from hvgui.requests.core.needs import VM_STATE, Facts
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.core.traits import Purpose
+lazy from hvgui.requests.checks.disks.disk_slots import slot_text
+lazy from hvgui.requests.checks.storage.space_checks import unread_growth_warnings
 
 MIN_WRITE_BYTES = MIB
 

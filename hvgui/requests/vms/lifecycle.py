@@ -27,16 +27,10 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.assumptions import with_assumed_memory, with_assumed_state
-from hvgui.requests.checks.disks.needed_files import is_off, ruined_disk_warnings, written_parent_warnings
-from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.memory.numa_checks import numa_problems
 from hvgui.requests.checks.migration.host_rules import shrinking_problems
-from hvgui.requests.checks.nodes.witness_checks import witness_vm_problems
 from hvgui.requests.checks.read_faults import FIND_CAUSE, unknown_cause_warnings
 from hvgui.requests.checks.storage.lost_folders import lost_folder_problems, used_folder_problems
-from hvgui.requests.checks.storage.space_checks import (
-    unread_memory_file_warnings,
-)
 from hvgui.requests.checks.storage.storage_checks import (
     full_storage,
     remedy_for_lack_of_room,
@@ -67,6 +61,12 @@ from hvgui.requests.core.problems import UNSAVED_WORK, Problem, blockers, busy_p
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running
 from hvgui.requests.core.traits import VmStop
+lazy from hvgui.requests.checks.disks.needed_files import is_off, ruined_disk_warnings, written_parent_warnings
+lazy from hvgui.requests.checks.memory.memory_files import start_room_problems
+lazy from hvgui.requests.checks.nodes.witness_checks import witness_vm_problems
+lazy from hvgui.requests.checks.storage.space_checks import (
+    unread_memory_file_warnings,
+)
 lazy from hvgui.requests.checks.vms.automatic_checkpoints import (
     lost_checkpoint_warnings,
     stop_merge_warnings,

@@ -14,10 +14,8 @@ from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.vms.partners import Stop
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.memory.memory_checks import rounded_settings
 from hvgui.requests.checks.vms.vm_feature_warnings import silence_warnings
 from hvgui.requests.core.azure_arc import ArcLimit
-from hvgui.requests.core.guesses import obstacles, unless_guessed
 from hvgui.requests.core.needs import Needs
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import vm_name
@@ -25,8 +23,10 @@ from hvgui.requests.core.traits import VmStop
 from hvgui.requests.findings.request_warnings import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from hvgui.requests.vms.restart_steps import Restart, after_shutdown, put_with_file, turned_off
+lazy from hvgui.requests.checks.memory.memory_checks import rounded_settings
 lazy from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
+lazy from hvgui.requests.core.guesses import obstacles, unless_guessed
+lazy from hvgui.requests.vms.restart_steps import Restart, after_shutdown, put_with_file, turned_off
 
 
 class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):

@@ -16,10 +16,6 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.checks.assumptions import with_assumed_memory, with_assumed_state
-from hvgui.requests.checks.memory.memory_checks import (
-    rounded_up,
-)
-from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.vms.start_checks import guests_on, ratio_problems, reserve_problems
 from hvgui.requests.checks.vms.vm_feature_warnings import SHUTDOWN_FACTS, shutdown_warnings
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -28,8 +24,12 @@ from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.traits import VmStop
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors, processors_of
-from hvgui.requests.vms.restart_steps import Restart, after_shutdown, turned_off
+lazy from hvgui.requests.checks.memory.memory_checks import (
+    rounded_up,
+)
+lazy from hvgui.requests.checks.memory.memory_files import start_room_problems
 lazy from hvgui.requests.checks.vms.automatic_checkpoints import stop_merge_warnings
+lazy from hvgui.requests.vms.restart_steps import Restart, after_shutdown, turned_off
 
 
 class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):

@@ -16,7 +16,7 @@ from hvgui.requests.core.traits import VmStop
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, VmRequest
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.resize import ResizeVm
-from hvgui.requests.vms.restart_steps import Restart, after_shutdown, turned_off
+lazy from hvgui.requests.vms.restart_steps import Restart, after_shutdown, turned_off
 
 
 class RestartVm(VmRequest, frozen=True, tag="restart"):

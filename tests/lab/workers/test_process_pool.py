@@ -98,4 +98,4 @@ def test_closed_pool_refuses_work() -> None:
     pool.shutdown()
     with pytest.raises(RuntimeError, match="closed"):
         pool.submit(abs, -3)
-    assert not pool.is_started
+    assert pool._executor is None

@@ -121,3 +121,26 @@ def test_pool_starts_a_second_process_only_beside_work_that_is_wanted(first_work
     pool.calculate(str, wants_first=True)
 
     assert len(second.work) == (first_work == "wanted")
+
+
+def test_warm_up_comes_after_all_other_work_of_the_first_worker_and_only_once() -> None:
+    first, second = Worker(), Worker()
+    executor = ChoosingExecutor([first, second])
+    executor.submit(str, "failure").add_done_callback(lambda _: executor.submit_to_first(lambda: "preview"))
+    executor.warm_up(lambda: "warm up")
+    for _ in range(3):
+        first.finish()
+
+    assert [call() for call, _ in first.work] == ["failure", "preview", "warm up"]
+    assert second.work == []
+
+
+def test_work_that_waits_for_a_warm_up_is_answered_if_that_process_crashes() -> None:
+    first, second = Worker(), Worker()
+    with WorkerPool(2, chooses_workers=True) as pool:
+        pool._executor = ChoosingExecutor([first, second])
+        pool.warm_up(str)
+        preview = pool.submit(str, "preview")
+        first.work[0][1].set_exception(BrokenProcessPool("killed"))
+
+        assert preview.result(timeout=60) == "preview"

@@ -16,10 +16,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import has_switch
-from hvgui.cluster.rules.peak_loads import is_load_guessed
 from hvgui.cluster.rules.vms.guests import MAX_EMULATED_NETWORK_BYTES_PER_SECOND
 from hvgui.cluster.rules.vms.weekly_course import course_of
 from hvgui.cluster.values.ids import NetworkId
+lazy from hvgui.cluster.rules.peak_loads import is_load_guessed
 
 
 class OverloadedLink(NamedTuple):

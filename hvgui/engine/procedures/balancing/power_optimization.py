@@ -49,9 +49,9 @@ from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
 from hvgui.engine.state.in_progress import DrainKind
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.migration.live_migration import LiveMigrate
 lazy from hvgui.requests.failover_rules.placement import moving_group
+lazy from hvgui.requests.failover_rules.refusals import refusal_of
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

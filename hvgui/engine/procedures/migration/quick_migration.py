@@ -73,11 +73,11 @@ from hvgui.engine.state.procedure import (
 )
 from hvgui.engine.state.written_images import note_written
 from hvgui.engine.storage import transfers
-from hvgui.requests.checks.disks.needed_files import unopened_disk_problems
-from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.migration.migration_checks import neighbours, storage_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+lazy from hvgui.requests.checks.disks.needed_files import unopened_disk_problems
+lazy from hvgui.requests.checks.memory.memory_files import start_room_problems
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

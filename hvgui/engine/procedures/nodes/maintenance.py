@@ -63,12 +63,18 @@ from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.event_details import about_unhealthy_volumes
 from hvgui.engine.state.in_progress import DrainKind
-from hvgui.requests.checks.nodes.drain_checks import bound_vms, not_clustered, stay_texts, still_there, why_it_stays
 from hvgui.requests.checks.storage.pool_checks import heals_by_itself, turn_problems, unhealthy_problems
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, drain_refusals
+lazy from hvgui.requests.checks.nodes.drain_checks import (
+    bound_vms,
+    not_clustered,
+    stay_texts,
+    still_there,
+    why_it_stays,
+)
 lazy from hvgui.requests.checks.nodes.maintenance_checks import (
     batch_names,
     interruption_text,

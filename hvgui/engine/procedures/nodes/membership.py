@@ -12,8 +12,8 @@ from hvgui.engine.cluster_service import heartbeats, joining, lost_vms, membersh
 from hvgui.engine.procedures.nodes.pause_and_drain import drain
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.in_progress import DrainKind
-from hvgui.requests.nodes.drain_before_stop import pauses_before_stop
 from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
+lazy from hvgui.requests.nodes.drain_before_stop import pauses_before_stop
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -40,12 +40,12 @@ from hvgui.engine.state import operations, record_updates
 from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, handles
 from hvgui.engine.state.in_progress import Shutdown, ShutdownStep
 from hvgui.requests.checks.migration.host_rules import restarts_to_move
-from hvgui.requests.checks.nodes.drain_checks import not_clustered
 from hvgui.requests.checks.vms.start_checks import start_problems
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, TurnOffVm
+lazy from hvgui.requests.checks.nodes.drain_checks import not_clustered
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import DetachedDisk, Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.storage.new_files import new_root
 from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
@@ -36,6 +35,7 @@ from hvgui.requests.storage.shared_volumes import (
     next_lun_id,
     users_of,
 )
+lazy from hvgui.cluster.rules.storage.new_files import new_root
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

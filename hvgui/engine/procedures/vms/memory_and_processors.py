@@ -13,8 +13,8 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.procedures.vms import automatic_checkpoints
 from hvgui.engine.state import record_updates, surplus_release
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.checks.memory.memory_checks import resizes_while_running, rounded_settings
 from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad, SetMemory, SetProcessors
+lazy from hvgui.requests.checks.memory.memory_checks import resizes_while_running, rounded_settings
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -6,8 +6,8 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.engine.procedures.vms.restart import wait_for_turn
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.checks.memory.memory_checks import rounded_settings
 from hvgui.requests.vms.memory_restart import RestartWithMemory
+lazy from hvgui.requests.checks.memory.memory_checks import rounded_settings
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

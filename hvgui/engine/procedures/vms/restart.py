@@ -22,12 +22,12 @@ from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, procedure_fields
 from hvgui.requests.checks.vms.partner_checks import find_absence, last_partner_warnings, warning_of
-from hvgui.requests.core.guesses import obstacles
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.resize import ResizeVm
 from hvgui.requests.vms.restart import RestartVm
+lazy from hvgui.requests.core.guesses import obstacles
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

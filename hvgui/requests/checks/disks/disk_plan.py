@@ -32,10 +32,6 @@ from hvgui.cluster.results.afterward import MarginKey, StandingQuestion
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.base_images import vms_with_image_in
 from hvgui.cluster.rules.storage.file_users import other_users
-from hvgui.cluster.rules.storage.new_files import (
-    new_folder,
-    tidy_folder,
-)
 from hvgui.cluster.rules.storage.storage_access import disk_access, is_working, reaches_lun, shared_disk
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.cluster.rules.vms import guests
@@ -44,15 +40,6 @@ from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, is_device_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line
 from hvgui.cluster.values.windows_paths import comparable_path, file_name_of
-from hvgui.requests.checks.disks.disk_slots import (
-    likely_dvd_slots,
-    next_free,
-    place_problem,
-    sharing_problem,
-    slot_text,
-)
-from hvgui.requests.checks.storage.folder_checks import entered_folder_problems, unknown_folder_warnings
-from hvgui.requests.checks.storage.space_checks import shortage, unread_space_warnings
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import (
     GrowthOfOthers,
@@ -65,6 +52,19 @@ from hvgui.requests.core.problems import (
     warning,
 )
 from hvgui.requests.core.request import node_name
+lazy from hvgui.cluster.rules.storage.new_files import (
+    new_folder,
+    tidy_folder,
+)
+lazy from hvgui.requests.checks.disks.disk_slots import (
+    likely_dvd_slots,
+    next_free,
+    place_problem,
+    sharing_problem,
+    slot_text,
+)
+lazy from hvgui.requests.checks.storage.folder_checks import entered_folder_problems, unknown_folder_warnings
+lazy from hvgui.requests.checks.storage.space_checks import shortage, unread_space_warnings
 lazy from hvgui.requests.checks.storage.volume_choice import volume_option
 
 MAX_VHD_BYTES = 2040 * GIB

@@ -14,7 +14,6 @@ from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine, VmState, needed_folders
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.assessment import ANTI_AFFINITY
-from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
 from hvgui.cluster.rules.live_migration import (
     live_migration_default,
     storage_migration_limit,
@@ -72,7 +71,6 @@ from hvgui.requests.checks.vms.start_checks import (
     switch_problems,
     virtualisation_problems,
 )
-from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import (
@@ -88,6 +86,8 @@ from hvgui.requests.core.problems import (
 )
 from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 from hvgui.requests.core.state_remedies import how_to_get_running, how_to_reach_node
+lazy from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
+lazy from hvgui.requests.core.guesses import GuessedRefusal
 
 _STOPPED_STATES = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
 

@@ -35,13 +35,13 @@ from hvgui.requests.checks.migration.migration_checks import running_move_proble
 from hvgui.requests.checks.migration.migration_networks import network_problems
 from hvgui.requests.checks.migration.processor_checks import processor_problems
 from hvgui.requests.checks.migration.route_warnings import mass_route_warnings, route_warnings
-from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
-from hvgui.requests.checks.storage.space_checks import (
-    unread_disks_warnings,
-)
 from hvgui.requests.checks.vms.vm_feature_warnings import stop_warnings
 from hvgui.requests.core.problems import CHECKPOINT_MEMORY, Problem, Severity, is_unknown, vm_names, warning
 from hvgui.requests.core.request import node_name, node_names
+lazy from hvgui.requests.checks.nodes.drain_checks import is_saved_by_drains
+lazy from hvgui.requests.checks.storage.space_checks import (
+    unread_disks_warnings,
+)
 
 _TIME = IntegrationService.TIME
 _MAX_NAMED = 3

@@ -28,8 +28,13 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.requests.checks.migration.host_rules import device_problems
 from hvgui.requests.checks.storage.lost_folders import folder_loss_warnings, lost_folder_problems
-from hvgui.requests.checks.storage.space_checks import read_again, reserve_warnings, shortage, unread_space_warnings
 from hvgui.requests.core.problems import Problem, space_warning, vm_names, warning
+lazy from hvgui.requests.checks.storage.space_checks import (
+    read_again,
+    reserve_warnings,
+    shortage,
+    unread_space_warnings,
+)
 
 CRITICAL_FREE_BYTES = 200 * MIB
 """With less free space than this, Hyper-V up to 2012 R2 pauses the VMs whose disks grow on the volume."""

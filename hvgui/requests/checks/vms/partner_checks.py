@@ -23,9 +23,9 @@ from hvgui.cluster.rules.vms.partners import (
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.requests.checks.nodes.drain_checks import is_interrupted_by_drains
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import Request
+lazy from hvgui.requests.checks.nodes.drain_checks import is_interrupted_by_drains
 
 _MAX_NAMED = 3
 _STOPPING_MOVES = (TaskKind.QUICK_MIGRATION, TaskKind.MOVE)

@@ -22,7 +22,6 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.checks.assumptions import saved_memory_doubt, with_assumed_memory
-from hvgui.requests.checks.memory.memory_files import start_room_problems
 from hvgui.requests.checks.migration.host_needs import local_file_problems
 from hvgui.requests.checks.migration.host_rules import rule_problems
 from hvgui.requests.checks.migration.processor_checks import saved_memory_problems
@@ -31,6 +30,7 @@ from hvgui.requests.checks.storage.storage_checks import slow_storage_problems
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import node_names
+lazy from hvgui.requests.checks.memory.memory_files import start_room_problems
 
 _MOMENT_SECONDS = 60.0
 
