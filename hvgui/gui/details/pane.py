@@ -8,6 +8,7 @@ from PySide6.QtCore import QObject, Qt, Signal
 from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
@@ -525,7 +526,7 @@ class DetailsPane(QWidget):
             self._snapshots.wanted.connect(self._open_snapshot_dialog)
         return self._snapshots
 
-    def _open_snapshot_dialog(self, arguments: tuple[object, ...]) -> None:
+    def _open_snapshot_dialog(self, arguments: tuple[str, VmId, int]) -> None:
         open_snapshot_dialog(*arguments, self._context)
 
     def _map_tab(self) -> NetworkMapTab:

@@ -2,6 +2,7 @@
 
 import dataclasses
 from functools import partial
+from typing import cast
 
 from msgspec.structs import replace
 from PySide6.QtCore import QSize, Qt
@@ -50,6 +51,7 @@ from hvgui.gui.widgets.controls import link_button, push_button
 from hvgui.lab.forecasts.judge import reasons_of
 lazy from hvgui.gui.features.nodes.patch_night.begin import BeginNight, why_no_night
 lazy from hvgui.gui.features.nodes.patch_night.dialog import night_dialog
+lazy from hvgui.real_cluster.following.session import FollowedSession
 
 _GEOMETRY_KEY = "maintenance/geometry"
 _SIZE = QSize(1180, 780)
@@ -275,7 +277,8 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         """Ask whether to begin the night. That plans again, which ends the planning here."""
         choices = self.planner.choices
         if choices is not None:
-            question = BeginNight(self, self.bridge, self.bridge.session, choices)
+            session = cast("FollowedSession", self.bridge.session)  # Only a followed cluster has the button.
+            question = BeginNight(self, self.bridge, session, choices)
             question.accepted.connect(self._show_night)
             question.rejected.connect(self._plan_again)
             question.open()
