@@ -282,7 +282,7 @@ def _calls_per_click(qtbot: QtBot, qapp: QApplication, record: ClusterRecord) ->
     panes, registry = window.panes, window.registry
     clicks = {
         "all VMs": lambda: panes.reveal(Ref(Kind.SERVICES)),
-        "select all": lambda: panes.details.tables["vms"].selectAll(),  # noqa: PLW0108  the table is created above
+        "select all": lambda: panes.details.tables["vms"].selectAll(),
         "palette": window.services.show_palette,
         "load": partial(registry.give, BY_ID["vm.settings"], "load"),
         "settings": partial(registry.give, BY_ID["vm.settings"], "clients"),

@@ -317,8 +317,8 @@ class _WatchedSource(PowerShellSource):
     def __init__(self, cluster: ScriptedCluster, name: str) -> None:
         super().__init__(
             name,
-            start_script=lambda output: cluster.start_script(output),  # noqa: PLW0108  tests replace these two
-            collector=lambda *arguments: cluster.collect(*arguments),  # noqa: PLW0108
+            start_script=lambda output: cluster.start_script(output),
+            collector=lambda *arguments: cluster.collect(*arguments),
             clock=lambda: cluster.simulated.now_ms,
             is_stepped=True,
         )
