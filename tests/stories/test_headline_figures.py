@@ -85,7 +85,7 @@ FIGURES = {
         ("slower storage", slow_down_san("2 GB/s"), {"copy time": UP, "wait": UP}),
         ("no Sysprep", fill("generalised", value=False), {"copy time": SAME}),
         ("no start", fill("then_start", value=False), {"wait": SAME}),
-        ("more copies", fill("count", 3), {"in all": UP, "to copy": UP, "wait": UP}),
+        ("more copies", fill("count", 3), {"in all": UP, "to copy": UP, "wait": SAME}),  # They are copied in turn.
     ),
     "Dynamic Memory...": (
         ("more memory", ask("correct-vm-size", vm=VM, memory="32 GB"), {"assigned": UP, "free on HOST4": DOWN}),

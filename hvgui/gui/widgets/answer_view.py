@@ -112,6 +112,9 @@ class DetailLinks(QWidget):
             least = _MIN_DETAILS_LINES * self.fontMetrics().lineSpacing()
             self._area.max_height = None if height is None else max(height, least)
             self._area.fit()
+            # At once, or the remarks would take the same spare height, and both would give it back without end.
+            if (layout := self.layout()) is not None:
+                layout.activate()
 
     def reserve_row(self) -> None:
         """Keep the height of the row while there is no link, so that the picture above it doesn't jump."""

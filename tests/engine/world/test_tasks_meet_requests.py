@@ -88,7 +88,10 @@ TASKS: dict[str, tuple[TaskKind, tuple[Request, ...]]] = {
         TaskKind.EXPAND_DISK,
         (AddDisks(VM, new_disks(VOLUME2)), ExpandDisk(VM, (Controller.SCSI, 0, 1), 2 * SIZE)),
     ),
-    "write in a guest": (TaskKind.GUEST_WRITE, (WriteInGuest(VM, (Controller.SCSI, 0, 0), SIZE // 4),)),
+    "write in a guest": (
+        TaskKind.GUEST_WRITE,
+        (AddDisks(VM, new_disks(VOLUME2), format=True), WriteInGuest(VM, (Controller.SCSI, 0, 2), SIZE // 4)),
+    ),
     "snapshot": (TaskKind.SNAPSHOT, WITH_MEMORY),
     "apply": (TaskKind.APPLY_SNAPSHOT, (*WITH_MEMORY, ApplySnapshot(VM, 1, takes_first=True))),
     "merge": (TaskKind.MERGE, (*WITH_MEMORY, DeleteSnapshot(VM, 1))),

@@ -66,7 +66,7 @@ def test_answer_of_the_slider_is_that_of_the_form_after_use(qtbot, furnished, co
     user.until(lambda: user.cluster.sans[0].bytes_per_second == 4e9 and not dialog.job.forecast.is_coming)
     ordinary = dialog.brief()
     assert ordinary.rating is tried.rating
-    assert format_time_left(dialog.job.forecast.preview.duration_seconds) == tried.figures[0].value
+    assert ordinary.figures[0].value == tried.figures[0].value
 
 
 @pytest.mark.thorough

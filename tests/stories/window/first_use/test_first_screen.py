@@ -53,7 +53,10 @@ def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcome
         return name
 
     for word in ("migrate", "migrate", "disk", "import", "memory"):
-        user.clicks(next_step())
+        step = next_step()
+        user.clicks(step)
+        if step == "try migrate":
+            user.takes_selected_entry()
         dialog = user.sees(QDialog)
         assert word in dialog.windowTitle().lower()
         dialog.close()

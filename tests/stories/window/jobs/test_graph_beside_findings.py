@@ -17,7 +17,7 @@ from tests.harness.window.user_actions import cluster_of, run_command, select_ob
 
 GRAPHS = {
     "vm.live-migrate-ask": lambda graphs: graphs,  # The passes and the graph below them are one picture.
-    "vm.add-disk": lambda graphs: graphs.graph.charts,
+    "vm.add-disk": lambda graphs: graphs.stage,  # So are the phases and the space on the volume.
     "file.import-vm": lambda graphs: graphs.graph,
     "vm.memory": lambda graphs: graphs.chart,
 }
@@ -57,7 +57,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
         for part in (dialog.graphs, *shown_rows):
             assert height_in_sight(part) == part.height()
         assert findings.more.isVisible()
-        _, all_rows = divide_answer(dialog.answer.brief)
+        _, all_rows = divide_answer(dialog.answer.brief, dialog.answer.max_figures)
         assert findings.more.text().startswith(f"{len(all_rows) - len(shown_rows)} ")
 
     remarks = tuple(Remark(Rating.WARNING, f"{number}. {FINDING}", "", NO_SUBJECT) for number in range(FINDING_COUNT))
@@ -78,7 +78,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
     for view in _views(dialog)[:1]:
         view.click()
     findings.more.click()
-    qtbot.waitUntil(lambda: len(findings.rows) == len(divide_answer(dialog.answer.brief)[1]))
+    qtbot.waitUntil(lambda: len(findings.rows) == len(divide_answer(dialog.answer.brief, dialog.answer.max_figures)[1]))
     _settle()
     assert_on_screen(dialog, LAPTOP)
     assert height_in_sight(graph) >= MIN_PICTURE_PIXELS
