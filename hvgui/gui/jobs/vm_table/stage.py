@@ -39,7 +39,8 @@ class TableStage[K: Hashable](QWidget):
         self._job = job
         self.table = table
         self.graph = JobGraph(job, self, plot_height=_PLOT_HEIGHT)
-        self.column = vbox((table, 1), (self.graph, 1), margins=0, spacing=4)
+        # The graph gets a little more, because the table can't use a part of a row.
+        self.column = vbox((table, 9), (self.graph, 10), margins=0, spacing=4)
         self.setLayout(self.column)
         self._is_chosen = False
         """Whether the user has selected a row. Until then, the graph shows one that takes part."""
