@@ -256,6 +256,10 @@ def test_vms_that_the_volume_has_paused_stay_and_are_resumed_afterward(admin_of)
     followed.read(5)
     paused = {vm.id for vm in followed.cluster.vms.values() if vm.state is VmState.PAUSED_CRITICAL}
     assert len(paused) == 3, "the file server writes too"
+    # When Health looks again by itself depends on how long its last look took.
+    health = followed.panes.cluster_view.health
+    health.check_again()
+    admin.qtbot.waitUntil(lambda: not health.is_outdated)
     _fix_button(admin, "volume").click()
     admin.send()
     dialog = visible_widget(admin.app, JobDialog)
