@@ -60,10 +60,13 @@ def _imports_of(module: str) -> Iterator[_Import]:
     if get_code is None:
         return
     code: CodeType = get_code(module)
-    source, member, is_lazy = "", "", False
+    source = ""
+    member = ""
+    is_lazy = False
     for (before, _), (operation, argument) in pairwise(_instructions(code)):
         if operation == opmap["IMPORT_NAME"]:
-            source, member = code.co_names[argument >> _NAME_SHIFT], ""
+            source = code.co_names[argument >> _NAME_SHIFT]
+            member = ""
             is_lazy = bool(argument & _LAZY_BIT)
         elif operation == opmap["IMPORT_FROM"]:
             member = code.co_names[argument]
