@@ -1,10 +1,12 @@
 """Icons, tinted by the theme and sharp at every screen scale, and the program's own icon."""
 
-from functools import cache, lru_cache
+from collections.abc import Callable
+from functools import cache, lru_cache, partial
 
 from PySide6.QtCore import QByteArray, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QGuiApplication, QIcon, QImage, QPainter, QPixmap
 from PySide6.QtSvg import QSvgRenderer
+from PySide6.QtWidgets import QAbstractButton, QApplication
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
@@ -28,6 +30,8 @@ TONE_ICONS: dict[Tone, str] = {
 ICON_WITH_GAP = QSize(20, 16)
 _FORMAT = QImage.Format.Format_ARGB32_Premultiplied
 _PROGRAM_ICON_SIZES = (16, 24, 32, 48, 64, 128)
+_MAKERS: dict[int, Callable[[], QIcon]] = {}
+"""What makes an icon again in the current scheme, by the cache key that all copies of the icon have."""
 
 
 def icon(name: str, tint: Tone = Ink.TEXT) -> QIcon:
@@ -35,8 +39,7 @@ def icon(name: str, tint: Tone = Ink.TEXT) -> QIcon:
 
     Raises FileNotFoundError for a name that has no file.
     """
-    scheme = colors()
-    return _icon(name, scheme.of(tint), _disabled_tint(scheme))
+    return _icon(name, tint, colors())
 
 
 def pixmap(name: str, tint: Tone, size: int) -> QPixmap:
@@ -46,27 +49,25 @@ def pixmap(name: str, tint: Tone, size: int) -> QPixmap:
 
 def icon_with_gap(name: str) -> QIcon:
     """Return an icon with room at its right, because a push button puts its text directly beside it."""
-    drawn = pixmap(name, Ink.TEXT, ICON_WITH_GAP.height())
-    wider = QPixmap(ICON_WITH_GAP * drawn.devicePixelRatio())
-    wider.setDevicePixelRatio(drawn.devicePixelRatio())
-    wider.fill(Qt.GlobalColor.transparent)
-    with QPainter(wider) as painter:
-        painter.drawPixmap(0, 0, drawn)
-    return QIcon(wider)
+    return _icon_with_gap(name, colors())
+
+
+def tint_buttons_again() -> None:
+    """Give the icon of every button its tint in the current scheme."""
+    for window in QApplication.topLevelWidgets():
+        for button in window.findChildren(QAbstractButton):
+            if make := _MAKERS.get(button.icon().cacheKey()):
+                button.setIcon(make())
 
 
 def forget_icons(_screen: object = None) -> None:
     """Clear the icon cache, after the screens have changed and before the application exits."""
     _icon.cache_clear()
+    _icon_with_gap.cache_clear()
     _pixmap.cache_clear()
     _shape.cache_clear()
     _renderer.cache_clear()
     _ratios.cache_clear()
-
-
-@cache
-def _disabled_tint(scheme: Colors) -> str:
-    return disabled_color(scheme).name()
 
 
 @cache
@@ -80,7 +81,9 @@ def _pixmap(name: str, color: str, size: int) -> QPixmap:
 
 
 @cache
-def _icon(name: str, color: str, disabled: str) -> QIcon:
+def _icon(name: str, tone: Tone, scheme: Colors) -> QIcon:
+    color = scheme.of(tone)
+    disabled = disabled_color(scheme).name()
     result = QIcon()
     # Keep the icon unchanged in selected rows, because Qt's own tint would dull the state's color.
     for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), color), ((QIcon.Mode.Disabled,), disabled)):
@@ -89,6 +92,20 @@ def _icon(name: str, color: str, disabled: str) -> QIcon:
                 picture = _tinted(name, tint, size, ratio)
                 for mode in modes:
                     result.addPixmap(picture, mode)
+    _MAKERS[result.cacheKey()] = partial(icon, name, tone)
+    return result
+
+
+@cache
+def _icon_with_gap(name: str, scheme: Colors) -> QIcon:
+    drawn = _pixmap(name, scheme.of(Ink.TEXT), ICON_WITH_GAP.height())
+    wider = QPixmap(ICON_WITH_GAP * drawn.devicePixelRatio())
+    wider.setDevicePixelRatio(drawn.devicePixelRatio())
+    wider.fill(Qt.GlobalColor.transparent)
+    with QPainter(wider) as painter:
+        painter.drawPixmap(0, 0, drawn)
+    result = QIcon(wider)
+    _MAKERS[result.cacheKey()] = partial(icon_with_gap, name)
     return result
 
 

@@ -1,8 +1,8 @@
-"""Icons and icon buttons that follow the color scheme by themselves."""
+"""An icon by itself, and buttons with one."""
 
 from collections.abc import Callable
 
-from PySide6.QtCore import QEvent, QSize, Qt
+from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QToolButton, QWidget
 
@@ -48,19 +48,12 @@ class IconButton(QToolButton):
 
     def show_icon(self, drawing: str) -> None:
         """Show another icon."""
-        self._drawing = drawing
         self.setIcon(icon(drawing, self._tint))
 
     def describe(self, text: str) -> None:
         """Set the tooltip, which is also the name for screen readers."""
         self.setToolTip(text)
         self.setAccessibleName(text)
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Tint the icon again. Every widget gets a new style when the color scheme changes."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.StyleChange:
-            self.show_icon(self._drawing)
 
 
 def tool_button(drawing: str, tooltip: str, name: str, run: Callable[[], object]) -> IconButton:

@@ -3,7 +3,7 @@
 import dataclasses
 from collections.abc import Iterator
 
-from PySide6.QtCore import QEvent, Signal
+from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QButtonGroup, QComboBox, QLabel, QPushButton, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -86,12 +86,6 @@ class GroupButtons(QWidget):
         for group, button in self.buttons.items():
             _, icon_name = group.value
             button.setIcon(icon_with_gap(icon_name))
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Redraw the icons when the color scheme changes."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange:
-            self._draw_icons()
 
 
 class FailureForm(FormPage):

@@ -3,7 +3,7 @@
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, Qt
+from PySide6.QtCore import Qt
 from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QWidget
 
@@ -103,12 +103,6 @@ class ReplayPanel(QWidget):
         """Cancel the calculation, because the user has moved on."""
         super().hideEvent(event)
         self.work.set_wanted(is_wanted=False)
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Follow the theme."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange:
-            self.replay_button.setIcon(icon_with_gap("arrows-split-2"))
 
     def _refresh(self) -> None:
         advice = self.work.advice

@@ -104,8 +104,6 @@ class SnapshotsTab(PageBackground):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
-        for command in CHECKPOINT_ACTIONS:
-            self.buttons[command.id].setIcon(icon(command.icon))
         self._shown = None
         self.refresh()
 
