@@ -20,9 +20,10 @@ def parse_mappings(pairs: Sequence[str], machines: Sequence[FoundVm], cluster: C
             advice = "Use OLD=NEW with the names of switches, or OLD= to disconnect."
             raise BadInputError(f"'{one_line(pair)[:60]}' isn't a mapping. {advice}")
         exported = _exported_switches(machines, old)
-        for switch in exported or [old]:
-            chosen[switch] = _switch_of_lab(cluster, new, switch) if new else ""
-        if not exported:
+        mapped = {switch: _switch_of_lab(cluster, new, switch) if new else "" for switch in exported or [old]}
+        if exported:
+            chosen |= mapped
+        else:
             print_error(f"no adapter is on a switch named '{one_line(old)[:60]}', so --network doesn't change any.")
     return chosen
 

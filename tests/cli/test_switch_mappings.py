@@ -43,6 +43,7 @@ def test_network_with_several_switches_keeps_the_adapter_on_its_own_or_asks():
         _mapped("Old LAN=Clients", "LAN", "DMZ")
 
 
-def test_mapping_that_concerns_no_adapter_is_reported(capsys):
-    _mapped("Old LNA=SET", "SET")
+def test_mapping_that_concerns_no_adapter_is_reported_and_chooses_nothing(capsys):
+    """A choice would connect a copy that isn't generalized, and to the switch that it was to leave."""
+    assert _mapped("Old LNA=SET", "SET") == {}
     assert "no adapter is on a switch named 'Old LNA'" in capsys.readouterr().err
