@@ -42,9 +42,8 @@ def _of_course(course: MoveCourse) -> list[Stretch]:
 def _while_running(move: VmMove, task: Task, now_ns: int, *, is_simulated: bool) -> list[Stretch]:
     """The task says which stage it's in, even if the forecast has it in another one by now."""
     start_ns = task.asked_ns if task.started_ns is None else task.started_ns
-    expected = []
-    if move.expected is not None:
-        expected = _of_course(move.expected.delayed(start_ns - move.expected.start_ns))
+    course = move.expected_from_start
+    expected = [] if course is None else _of_course(course)
     stage = _STAGES.get(task.phase) if task.kind is TaskKind.LIVE_MIGRATION else LaneStage.BLACKOUT
     stages = [stretch.stage for stretch in expected]
     # A real cluster's past is never taken from a forecast.

@@ -136,11 +136,19 @@ class VmMove(msgspec.Struct, eq=False):
             return None
         return self.expected
 
+    @property
+    def expected_from_start(self) -> MoveCourse | None:
+        """The forecast, moved to when the migration has really begun. Canceling another one makes that earlier."""
+        if self.expected is None or self.task is None or not self.is_running:
+            return self.expected
+        start_ns = self.task.asked_ns if self.task.started_ns is None else self.task.started_ns
+        return self.expected.delayed(start_ns - self.expected.start_ns)
+
     def done_share(self, now_ns: int) -> float:
         """Return how far a running migration has got, 0..1: by its time if it's on time, and else by its steps."""
         if self.task is None or not self.is_running:
             return 0.0
-        start_ns = self.task.started_ns or self.task.asked_ns
-        if self.expected is not None and start_ns <= now_ns < self.expected.end_ns:
-            return (now_ns - start_ns) / (self.expected.end_ns - start_ns)
+        expected = self.expected_from_start
+        if expected is not None and expected.start_ns <= now_ns < expected.end_ns:
+            return (now_ns - expected.start_ns) / (expected.end_ns - expected.start_ns)
         return share_of(steps_in(self.task, self.progress))

@@ -53,9 +53,10 @@ def remaining_memory(
             drop = _drop_so_far(move, move.task, timings, now_seconds)
             done_bytes = drop.amount
             past.append(drop)
-        if move.expected is not None and move.is_ahead:
-            start_seconds = max(now_seconds, _copy_start_seconds(move, move.expected, timings))
-            end_seconds = max(start_seconds, in_seconds(move.expected.end_ns))
+        expected = move.expected_from_start
+        if expected is not None and move.is_ahead:
+            start_seconds = max(now_seconds, _copy_start_seconds(move, expected, timings))
+            end_seconds = max(start_seconds, in_seconds(expected.end_ns))
             future.append(Drop(start_seconds, end_seconds, move.size_bytes - done_bytes))
     so_far = falling_line(total_bytes, past, first_seconds, max(first_seconds, now_seconds))
     if not future:
@@ -71,7 +72,7 @@ def _drop_so_far(move: VmMove, task: Task, timings: MigrationTimings, now_second
         return Drop(_copy_start_seconds(move, course, timings), in_seconds(course.end_ns), move.size_bytes)
     if task.phase is Phase.SETUP:
         return Drop(now_seconds, now_seconds, 0.0)
-    expected = move.expected
+    expected = move.expected_from_start
     if expected is None or in_seconds(expected.end_ns) <= now_seconds:
         start_seconds = in_seconds(task.started_ns or task.asked_ns)
         return Drop(start_seconds, now_seconds, move.size_bytes * move.done_share(nanoseconds(now_seconds)))

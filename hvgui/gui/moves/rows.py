@@ -105,8 +105,9 @@ def _as_expected(row: VmRow, move: VmMove, course: MoveCourse, job: Job[Any]) ->
 
 def _as_running(row: VmRow, move: VmMove, task: Task, now_ns: int) -> VmRow:
     takes = tr(PHASES[task.phase])
-    if move.expected is not None and move.expected.end_ns > now_ns:
-        takes = tr("{span} left", span=format_time_left(in_seconds(move.expected.end_ns - now_ns)))
+    expected = move.expected_from_start
+    if expected is not None and expected.end_ns > now_ns:
+        takes = tr("{span} left", span=format_time_left(in_seconds(expected.end_ns - now_ns)))
     return row._replace(takes=takes, rating=Rating.IN_PROGRESS, reason="")
 
 

@@ -223,7 +223,8 @@ class MovesView(QWidget):
         job = self._job
         ends_ns = [move.task.ended_ns or 0 for move in moves if move.task is not None and move.has_ended]
         if not job.phase.is_over:
-            ends_ns += [move.expected.end_ns for move in moves if move.expected is not None and not move.has_ended]
+            courses = (move.expected_from_start for move in moves if not move.has_ended)
+            ends_ns += [course.end_ns for course in courses if course is not None]
         seconds = _USUAL_SECONDS
         if ends_ns:
             seconds = in_seconds(max(ends_ns)) - start_seconds

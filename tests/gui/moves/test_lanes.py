@@ -8,8 +8,10 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, TaskKind, TaskState
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.jobs.lanes.stretches import LaneStage
+from hvgui.gui.jobs.vm_table.rows import VmRow
 from hvgui.gui.moves.lanes import stretches_of
 from hvgui.gui.moves.move import MoveCourse, VmMove
+from hvgui.gui.moves.rows import _as_running
 from tests.harness.window.scripted_session import live_task
 
 RESULT = MigrationResult(10.0, 1, 1.0, 1, True, memory_passes=(MemoryPass(1, nanoseconds(4), nanoseconds(9), 1, 0),))
@@ -43,6 +45,17 @@ def test_solid_bars_end_now_in_the_stage_of_the_task(phase, stage, now_seconds):
     solid = [(bar_stage, end) for bar_stage, _, end, is_forecast in lane if not is_forecast]
     assert solid[-1] == (stage, now_seconds)
     assert all(first[2] == second[1] for first, second in pairwise(lane))
+
+
+@pytest.mark.parametrize("forecast_start_seconds", [0, 20, 35])
+def test_time_left_and_share_end_with_the_bar_whenever_the_forecast_had_it_begin(forecast_start_seconds):
+    now_ns = nanoseconds(25)
+    task = replace(RUNNING, started_ns=nanoseconds(20))
+    expected = MoveCourse.of_task(DONE).delayed(nanoseconds(forecast_start_seconds))
+    move = VmMove(DONE.vm, "FILE01", 1, expected=expected, task=task)
+    assert stretches_of(move, now_ns)[-1].end_ns == nanoseconds(30)
+    assert _as_running(VmRow("FILE01", [], ""), move, task, now_ns).takes == "5 s left"
+    assert move.done_share(now_ns) == 0.5
 
 
 def test_steps_that_no_reading_has_seen_are_left_out():
