@@ -95,6 +95,7 @@ CASES = (
     Case("I5", WARNED, "resume as the original", SAVED, TWIN, "Discard the saved memory"),
     Case("I6", WARNED, "stays off the network", choices=TWIN, fix="Generalize the guest"),
     Case("I6", WARNED, "will be on the network", choices=TWIN | {"connect_anyway": True}, fix="Keep it disconnected"),
+    Case("I6", WARNED, "once it's connected", on_switch("Elsewhere"), TWIN | {"connect_anyway": True}),
     Case("I7", WARNED, "keeps the virtual TPM", FOREIGN_TPM),
     Case("I7", UNKNOWN, "BIOS GUID"),
     Case("I8", WARNED, "without the certificates", FOREIGN_TPM),

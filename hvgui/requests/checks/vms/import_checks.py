@@ -400,7 +400,10 @@ def _twin_warning(incoming: IncomingVm) -> Problem:
         if shown(vm.snapshots):
             text += " Applying one of its checkpoints can connect it."
         return warning("not-generalised", text, remedy, subject=vm.name)
-    return warning("not-generalised", f"{vm.name} will be on the network with {identity}.", remedy, subject=vm.name)
+    text = f"{vm.name} will be on the network with {identity}."
+    if all(adapter.network is None and not adapter.switch for adapter in vm.adapters):
+        text = f"{vm.name} has {identity}, which conflicts once it's connected."
+    return warning("not-generalised", text, remedy, subject=vm.name)
 
 
 def _left_out_problems(incoming: IncomingVm) -> Iterator[Problem]:
