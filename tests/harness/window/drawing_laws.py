@@ -143,7 +143,7 @@ def _of_written_line(dialog: JobDialog, stage: JobGraph) -> Iterator[Pair]:
     if not stage.chart.isVisible() or stage.view.name != "progress" or not is_settled(dialog) or not stage.chart.curves:
         return
     table = _table_in(dialog)
-    curve = stage.chart.curve("Written")
+    (curve,) = (curve for curve in stage.chart.curves if curve.name in ("Written", "Written (assumed)"))
     written_bytes = float(curve.measured[1][-1])
     yield Pair("the falls of the written line", int((np.diff(curve.measured[1]) < 0).sum()), 0)
     if job.phase is JobPhase.DRAFTING:
