@@ -40,7 +40,8 @@ exit codes:
        delivered; or, with --strict, a request was canceled or is unfinished, data is missing, a measurement is outside
        its tolerance, or a critical finding isn't accepted
   2    invalid input: a file that can't be read or isn't valid, a wrong argument, or no display for the window;
-       a sentence on standard error explains the problem, and no files are written
+       a sentence on standard error explains the problem, and no files are written, except that a bad line among the
+       addresses doesn't stop a report
   130  interrupted with Ctrl+C
   141  the program that reads the output has closed the pipe"""
 
