@@ -86,7 +86,8 @@ class SlowDiskWatch:
         if wait := self._describe_known_wait(files):
             return wait
         # No inventory has the usual latency, and the lab doesn't count the guests of a node's own drive.
-        if is_imported(cluster) or any(place.is_local for place in with_neighbors):
+        is_watched = all(is_load_known(cluster, place) and not place.is_local for place in with_neighbors)
+        if is_imported(cluster) or not is_watched:
             return SlowDisks(DiskEffect.UNKNOWN, files)
         is_fast = self._high_seconds < ADVISED_LATENCY_SECONDS
         return SlowDisks(DiskEffect.UNNOTICED if is_fast else DiskEffect.NONE, files)

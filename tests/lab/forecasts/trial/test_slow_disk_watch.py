@@ -56,6 +56,12 @@ def test_only_a_long_time_with_a_slow_mean_is_amber(speed, seconds, effect):
         assert slow_disks.range_seconds == pytest.approx((usual + 2 * MIB / speed, usual + 32 * MIB / speed), rel=0.05)
 
 
+def test_storage_that_is_only_paced_by_an_earlier_copy_promises_nothing():
+    lab = lab_with(100e6)
+    lab.ask("enter-copy-time", san="FIRST", size="6 GB", took="1m")
+    assert new_disk(lab, 6 * GIB).harm.slow_disks.effect is DiskEffect.UNKNOWN
+
+
 def test_storage_that_is_slow_anyway_has_to_get_twice_as_slow():
     lab = lab_with(210e6)
     effects = []
