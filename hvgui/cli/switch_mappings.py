@@ -13,7 +13,7 @@ _MAX_LISTED = 8
 
 def parse_mappings(pairs: Sequence[str], machines: Sequence[FoundVm], cluster: Cluster) -> dict[str, str]:
     """Return the lab's switch by that of the export; empty: disconnected. A network can stand for its switch."""
-    chosen = {}
+    chosen: dict[str, str] = {}
     for pair in pairs:
         old, sign, new = pair.partition("=")
         if not sign or not old:
