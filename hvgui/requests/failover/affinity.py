@@ -154,7 +154,7 @@ class RemoveAffinityRule(JoinedRequest, frozen=True, tag="remove-affinity-rule")
 
 
 class SetAntiAffinity(JoinedRequest, frozen=True, tag="set-anti-affinity"):
-    """Set whether VMs with the same anti-affinity class are always kept apart, or only if possible."""
+    """Set whether a VM is refused a node with a VM of its anti-affinity class, or only avoids it."""
 
     needs_cluster = True
 
