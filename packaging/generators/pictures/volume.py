@@ -1,5 +1,6 @@
 """The picture of a volume's page."""
 
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref
 from pictures.scene import Scene
 
@@ -17,4 +18,6 @@ class VolumeScene(Scene):
         for seconds in range(10, 120, 5):
             self._skip_to(seconds)
         self._settle(1500)
+        self._wait(lambda: not any(query.is_busy for query in self._app.window.findChildren(LiveQuery)))
+        self._settle(500)
         self._take("volume", panes.page)
