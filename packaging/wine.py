@@ -213,8 +213,10 @@ class Wine:
         for name in _COPIED_FOLDERS:
             shutil.rmtree(self.project / name, ignore_errors=True)
             shutil.copytree(ROOT / name, self.project / name, ignore=shutil.ignore_patterns("__pycache__"))
-        for name in ("pyproject.toml", "README.md", "LICENSE", ".gitignore"):
-            shutil.copy(ROOT / name, self.project)
+        for path in ROOT.iterdir():
+            # In a worktree, .git is a file that points out of the copy.
+            if path.is_file() and path.name != ".git":
+                shutil.copy(path, self.project)
         if (self.drive / "Python" / "python314.dll").exists():
             print_status("Python 3.14 has no lazy imports, so this copy drops the keyword. Don't release its packages.")
             for name in _COPIED_FOLDERS:
