@@ -684,3 +684,20 @@ def test_narrow_dialog_does_not_scroll_sideways(qtbot: QtBot, furnished: Furnish
     dialog.resize(790, SIZE.height())
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     qtbot.waitUntil(lambda: dialog.graphs.width() <= dialog.graphs.parentWidget().width() < 450)
+
+
+@pytest.mark.parametrize("is_on_two_volumes", [False, True])
+def test_list_of_volumes_only_stays_if_one_of_them_gets_all_kept_disks(qtbot, furnished, is_on_two_volumes):
+    original = _off(0)
+    first = original.disks[0]
+    second = replace(
+        busy_guest(1, volume=VOLUME2 if is_on_two_volumes else first.volume).disks[0], controller_location=1
+    )
+    app = furnished(storage_record(replace(original, disks=(first, second))))
+    right_click(qtbot, app, vm_ref(original.id), IMPORT)
+    dialog = visible_widget(app, ImportDialog)
+    qtbot.waitUntil(lambda: bool(dialog.form.plan.copies))
+    assert dialog.form.volumes.isVisible()
+    dialog.form.keeps_places.value = True
+    qtbot.waitUntil(lambda: all(request.volume is None for request in dialog.job.draft.requests))
+    assert dialog.form.volumes.isVisible() is not is_on_two_volumes
