@@ -2,7 +2,7 @@
 
 python3 packaging/bootstrap.py run [hvgui ARGUMENTS]          open the window
 python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run the quick tests, ruff and the import contracts
-python3 packaging/bootstrap.py test --all                     also run mypy, and the tests that this leaves to CI
+python3 packaging/bootstrap.py test --all                     also run mypy and the slow tests
 python3 packaging/bootstrap.py coverage [pytest ARGUMENTS]    run all tests and measure their coverage
 python3 packaging/bootstrap.py prepare [run|test]             only install what run or test needs
 

@@ -31,7 +31,7 @@ from wine import ExitCodeError, Wine, unavailable_reason
 Parts = dict[str, Callable[[], str | None]]
 """Checks by name. Each returns details for the summary, if it has any, or raises SetupError."""
 
-QUICK_TESTS = ("-m", "not thorough")
+QUICK_TESTS = ("-m", "not slow")
 ALL_TESTS = ("--all",)
 DIALOG_STORIES = (
     "tests/stories/test_four_dialogs.py",

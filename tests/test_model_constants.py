@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 PACKAGE = Path(__file__).parents[1] / "hvgui"
 FOLDERS = ("engine/physics", "engine/storage", "engine/cluster_service", "engine/procedures", "engine/automation")
 RULES = (
@@ -40,7 +42,6 @@ def constants(body: list[ast.stmt]) -> Iterator[tuple[str, str]]:
             yield ast.unparse(target), following.value.value if has_text else ""
 
 
-@pytest.mark.extended
 def test_each_constant_names_its_source_or_is_called_an_estimate() -> None:
     paths = [path for folder in FOLDERS for path in (PACKAGE / folder).rglob("*.py")]
     paths += [PACKAGE / "cluster" / "rules" / f"{name}.py" for name in RULES]

@@ -51,14 +51,14 @@ def _callers_of(*methods: str) -> Iterator[str]:
                 yield file
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_what_writes_steps_asks_a_request_for_its_commands() -> None:
     callers = _callers_of("statements", "statements_at")
     assert [file for file in callers if not file.startswith(_WRITE_STEPS)] == [], "Use copy_powershell.py."
     assert list(_callers_of("powershell")) == [], "They lack the guards of a step."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_one_function_puts_powershell_on_the_clipboard() -> None:
     assert set(_callers_of("clipboard")) - _COPY_OTHER_TEXT == {"gui/widgets/copy_powershell.py"}
 

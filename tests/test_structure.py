@@ -34,7 +34,7 @@ def test_each_request_is_handled_in_the_file_of_the_same_name() -> None:
     assert misplaced == {}, "Put the request's `@handles` function into the file of the same name in engine/procedures."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.checklist
 def test_catalogue_imports_every_module_of_a_subject(imports: dict[str, set[str]]) -> None:
     """A module that it missed would define requests that a saved lab can't be decoded with."""
@@ -71,7 +71,7 @@ def _used_while_importing(node: ast.AST, *, reads_annotations: bool = False) -> 
                 yield from _used_while_importing(part)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_no_module_resolves_its_lazy_imports_by_being_imported() -> None:
     """The keyword would promise what doesn't happen. A type that only a field names is imported for type checking."""
@@ -97,7 +97,7 @@ print(sum(name.startswith("hvgui") for name in sys.modules))
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_module_can_be_imported_without_the_keyword_lazy(imports: dict[str, set[str]]) -> None:
     """That also finds a lazy import of a name that doesn't exist."""
     child = subprocess.run([sys.executable, "-c", _IMPORT_EAGERLY], capture_output=True, text=True, check=False)
@@ -115,7 +115,7 @@ print(*sys.modules)
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_program_that_migrates_a_vm_loads_no_reports_and_no_runbooks() -> None:
     child = subprocess.run([sys.executable, "-c", _MIGRATE], capture_output=True, text=True, check=True)

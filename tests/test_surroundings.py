@@ -40,7 +40,7 @@ def link_to(target: Path, link: Path) -> Path:
     return link
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_settings_of_another_computer_reach_no_test(tmp_path: Path) -> None:
     home = tmp_path / "Jürgen's files (new)"
     (home / "temp").mkdir(parents=True)

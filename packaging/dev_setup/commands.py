@@ -1,5 +1,6 @@
 """The commands of bootstrap.py."""
 
+import argparse
 import os
 import subprocess
 import sys
@@ -80,16 +81,24 @@ def test(arguments: list[str]) -> int:
     # The sources are compiled beside the checks. Otherwise each process of pytest would do that for itself.
     if arguments or is_ci:
         compile_sources = [python, "-m", "pytest", "--collect-only", "--quiet", *arguments]
-        # A path also selects its extended tests. Of two `-m`, pytest takes the last.
-        options = ["-m", "not thorough", *arguments] if arguments else []
+        options = arguments
     else:
         compile_sources = [python, "-m", "tests.harness.compile_sources"]
         # pytest would take most of a minute to rewrite all assertions, so a failure shows its variables instead.
         options = ["--assert=plain", "--showlocals"]
-    failed = failed_checks(virtual_env, max(1, _processes()), compile_sources, with_mypy=is_ci or "--all" in arguments)
+    with_mypy = (is_ci or "--all" in arguments) and _is_first_part(arguments)
+    failed = failed_checks(virtual_env, max(1, _processes()), compile_sources, with_mypy=with_mypy)
     if failed:
         print_status(f"\nFAILED: {', '.join(failed)} (see above). The tests are still run, but the run has failed.")
     return 0 if _pytest(python, options) and not failed else 1
+
+
+def _is_first_part(arguments: list[str]) -> bool:
+    """Return whether mypy belongs to this run. It can't be split, so only the first part of the suite has it."""
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    parser.add_argument("--part", default="1/1")
+    options, _for_pytest = parser.parse_known_args(arguments)
+    return options.part.startswith("1/")
 
 
 def coverage(arguments: list[str]) -> int:

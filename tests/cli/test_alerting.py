@@ -92,7 +92,7 @@ def test_report_without_room_for_its_temporary_folder_says_so(web: WebServer, mo
     assert "free space" in web.posts[0]["message"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_a_failed_connection_is_followed_by_its_return(web: WebServer, monkeypatch: pytest.MonkeyPatch) -> None:
     def is_return_news() -> bool:
         return AlertOutbox(Path("a.hvrec-alerted"), [], pytest.fail).alerted().told.was_unread
@@ -112,7 +112,7 @@ def test_second_instance_sends_nothing(web: WebServer) -> None:
     assert web.posts == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_ordered_end_sends_nothing_and_a_bad_line_keeps_its_exit_code(web: WebServer) -> None:
     assert main(["follow", "--practice", "--seconds", "0", *NOTIFY]) == 2
     assert web.posts == []
@@ -120,7 +120,7 @@ def test_ordered_end_sends_nothing_and_a_bad_line_keeps_its_exit_code(web: WebSe
     assert "Line 1 isn't an address" in web.posts[0]["message"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_follow_starts_beside_a_window_and_takes_its_recording_over(web: WebServer, monkeypatch, capsys) -> None:
     Path("to.txt").write_text(web.address)
     recording = Path("a.hvrec")

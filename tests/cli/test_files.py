@@ -38,7 +38,7 @@ def test_rehearsal_is_saved_with_its_history_and_opens_where_it_ended(
         session.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_existing_lab_is_not_overwritten_without_asking(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "precious.hvlab"
     out.write_bytes(b"precious")

@@ -75,7 +75,7 @@ def _undocumented(value: object, path: str, documented: dict[str, dict[str, str]
             yield from _undocumented(inner, inner_path, documented)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_command_with_json_lists_its_keys_and_is_run_here() -> None:
     with_json = {command for command in COMMANDS if "--json" in _parser(command).format_help()} | {"vhd"}
     assert {command for command in COMMANDS if _documented(command)} == with_json
@@ -87,7 +87,7 @@ def test_new_key_is_found_also_within_a_list() -> None:
     assert list(_undocumented(printed, "", _documented("verify"))) == ["speed", "branches.color"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("lines", RUNS, ids=lambda lines: lines[-1].split()[0])
 def test_help_lists_every_key_that_is_printed(
     lines: tuple[str, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]

@@ -18,7 +18,7 @@ def scenario_with_volume(folder: Path, disk: str, volume_keys: str = "") -> Path
     return path
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["capacity", "health", "incidents", "maintenance", "rehearse", "whatif"])
 def test_command_says_once_that_a_volume_was_enlarged(command: str, tmp_path: Path, capsys) -> None:
     for disk, notes in (("2100 GB", 1), ("500 GB", 0)):

@@ -46,7 +46,7 @@ def test_invalid_file_name_is_not_reported_as_in_use(tmp_path, capsys):
     assert "doesn't allow its name" in capsys.readouterr().err
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_smoke_test_names_a_missing_part():
     code = "import sys; sys.modules['sqlite3'] = None; from hvgui.cli import main; sys.exit(main(['--smoke']))"

@@ -11,7 +11,7 @@ import pytest
 from hvgui import Lab
 from hvgui.cli import main
 
-pytestmark = [pytest.mark.skipif(sys.platform == "win32", reason="needs modes"), pytest.mark.thorough]
+pytestmark = [pytest.mark.skipif(sys.platform == "win32", reason="needs modes"), pytest.mark.slow]
 
 
 @pytest.fixture(autouse=True)

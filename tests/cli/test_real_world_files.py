@@ -34,7 +34,7 @@ def test_workbook_without_sheets_is_refused_as_a_workbook(tmp_path: Path, capsys
     assert not (tmp_path / "a.hvlab").exists()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_json_is_valid_whatever_the_code_page() -> None:
     command = [sys.executable, "-m", "hvgui", "rehearse", str(FILES / "17-accent.toml"), "--json"]
     environment = {**os.environ, "PYTHONIOENCODING": "cp1252", "PYTHONUTF8": "0"}

@@ -31,7 +31,7 @@ READERS_OF_A_CLUSTER = ("health", "incidents", "validate", "whatif", "capacity",
 READERS_OF_OTHER_FILES = ("verify", "runbook", "rehearse")
 
 
-@pytest.mark.quick_cases("vms")
+@pytest.mark.slow(but=["vms"])
 @pytest.mark.parametrize("form", LISTS)
 def test_list_of_vms_keeps_its_sizes_under_any_key(
     form: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
@@ -45,7 +45,7 @@ def test_list_of_vms_keeps_its_sizes_under_any_key(
 STATED = [vm | {"name": vm["vmname"], "state": "Running"} for vm in VMS]
 
 
-@pytest.mark.quick_cases("under vms-health")
+@pytest.mark.slow(but=["under vms-health"])
 @pytest.mark.parametrize("command", ["health", "validate", "capacity"])
 @pytest.mark.parametrize("content", [LISTS["vms"], STATED], ids=["under vms", "with states"])
 def test_list_in_the_shape_of_an_inventory_is_still_read_as_one(
@@ -67,7 +67,7 @@ ODD_LISTS = {
 }
 
 
-@pytest.mark.quick_cases("wrapped")
+@pytest.mark.slow(but=["wrapped"])
 @pytest.mark.parametrize("form", ODD_LISTS)
 def test_columns_of_a_list_with_unknown_keys_can_be_selected(
     form: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
@@ -139,7 +139,7 @@ def test_every_command_says_what_a_wrong_file_is(
     assert "valid JSON" not in error
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["lab.hvlab.before-v8", "lab.json", "lab.hvrec", "lab.toml"])
 @pytest.mark.parametrize("command", ["incidents", "validate", "balance", "verify"])
 def test_lab_is_a_lab_under_any_name(command: str, name: str, tmp_path: Path) -> None:
@@ -148,7 +148,7 @@ def test_lab_is_a_lab_under_any_name(command: str, name: str, tmp_path: Path) ->
     assert main([command, str(path)]) == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["file", "file.hvlab", "file.hvrec", "file.txt"])
 @pytest.mark.parametrize(
     "original", ["inventories/sound.json", "preemption.toml", "recordings/0.6/2-ends-in-an-outage.hvrec"]

@@ -35,7 +35,7 @@ def smoke(home: Path, code: str, folder: Path | None = None) -> subprocess.Compl
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_smoke_test_migrates_a_vm_and_leaves_no_files(tmp_path: Path) -> None:
     ended = smoke(tmp_path, "", folder=Path("/") if os.name == "posix" else None)
     assert (ended.returncode, ended.stderr) == (0, "")
@@ -68,7 +68,7 @@ NO_PROCESS = (
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "sentence"),
     [
@@ -86,7 +86,7 @@ def test_failure_gives_a_clear_error(tmp_path: Path, code: str, sentence: str) -
     assert sentence in ended.stderr.splitlines()[-1]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_smoke_test_misses_each_script_of_the_self_test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     check_self_test_is_installed()
     for name in ("self_test", "collector"):

@@ -102,7 +102,7 @@ def test_python_refuses_the_questions_of_a_cluster(tmp_path: Path) -> None:
         lab.ask("live-migrate", vm="SQL1")  # No target would help.
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("host", HOSTS)
 def test_commands_and_their_reports_have_no_word_of_clusters(
     host: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
@@ -149,7 +149,7 @@ def texts_of_requests(lab: Lab, kind: str) -> Iterator[str]:
         assert not any(vm.highly_available for vm in after.vms), kind
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["server", "half read"])
 def test_requests_have_no_word_of_clusters(host: str, tmp_path: Path) -> None:
     lab = Lab.inventory(host_file(tmp_path, HOSTS[host]()))
@@ -159,7 +159,7 @@ def test_requests_have_no_word_of_clusters(host: str, tmp_path: Path) -> None:
     assert {kind: found for kind, text in texts.items() if (found := cluster_words_in(text))} == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_was_clustered_is_imported_without_a_role(tmp_path: Path) -> None:
     source, host = tmp_path / "source.hvlab", tmp_path / "host.hvlab"
     cluster = Lab.new(nodes=2, vms=1)

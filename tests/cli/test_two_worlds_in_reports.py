@@ -88,7 +88,7 @@ def test_commands_with_reports_are_among_the_reading_commands() -> None:
     assert with_report <= {*_READING_COMMANDS, "report"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SWEPT_INVENTORIES)
 def test_every_command_and_report_marks_what_rests_on_a_stand_in(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], name: str

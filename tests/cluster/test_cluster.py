@@ -73,7 +73,7 @@ def _act(cluster: Cluster, action: tuple[str, int, int]) -> None:
         cluster.remove_vm(VmId(number))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(moves)
 def test_totals_match_the_records(actions: list[tuple[str, int, int]]) -> None:
     cluster = Cluster(small_record(VMS, nodes=3))
@@ -89,7 +89,7 @@ def test_totals_match_the_records(actions: list[tuple[str, int, int]]) -> None:
         assert {task.id for task in cluster.tasks_on(node)} == touching
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(moves, moves)
 def test_claims_and_classes_match_the_records(
     before: list[tuple[str, int, int]], in_fork: list[tuple[str, int, int]]
@@ -117,7 +117,7 @@ def test_claims_and_classes_match_the_records(
             assert cluster.vms_of_class(name) == {vm.id for vm in vms.values() if name in vm.anti_affinity}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(moves)
 def test_a_mirror_that_applies_every_change_equals_its_original(actions: list[tuple[str, int, int]]) -> None:
     original = Cluster(small_record(VMS, nodes=3))
@@ -134,7 +134,7 @@ def test_a_mirror_that_applies_every_change_equals_its_original(actions: list[tu
     assert not original.drain_changes()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(moves, moves)
 def test_fork_and_original_change_independently(
     before: list[tuple[str, int, int]], after: list[tuple[str, int, int]]

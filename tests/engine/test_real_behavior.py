@@ -283,7 +283,7 @@ def test_coordinators_are_spread_when_a_node_is_back(platform: str, spread: list
     assert sorted(sum(one.coordinator == node.id for one in volumes) for node in lab.nodes) == spread
 
 
-@pytest.mark.quick_cases("North-False")
+@pytest.mark.slow(but=["North-False"])
 @pytest.mark.parametrize(("site", "survives"), [("North", False), ("South", True), ("Third", True), ("", True)])
 def test_witness_fails_with_its_site(site: str, survives: bool) -> None:
     lab = new_lab("APP", nodes=4)

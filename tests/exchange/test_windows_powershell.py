@@ -57,7 +57,7 @@ def names_program(source: bytes) -> bool:
     return re.search(rb'"(powershell|pwsh)\.exe"|[(\[]"(powershell|pwsh)"', source) is not None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_only_one_function_finds_windows_powershell() -> None:
     sources = PACKAGING.with_name("hvgui").rglob("*.py")
     assert {path.name for path in sources if names_program(path.read_bytes())} == {"collector.py"}
@@ -71,7 +71,7 @@ def test_no_script_or_mock_calls_a_method_of_a_newer_dotnet() -> None:
     assert called - IN_NET_FRAMEWORK == set()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_no_script_or_mock_has_operators_of_powershell_7() -> None:
     ended = run(
@@ -84,7 +84,7 @@ def test_no_script_or_mock_has_operators_of_powershell_7() -> None:
     assert (ended.stdout, ended.stderr) == ("", "")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_script_analyzer_finds_nothing(tmp_path: Path) -> None:
     for script in shipped_folder().rglob("*.ps1"):

@@ -137,7 +137,7 @@ def _check_syntax(example: Example) -> None:
 EXAMPLES = {name: list(examples_in(path.read_text(encoding="utf-8"))) for name, path in PAGES.items()}
 
 
-@pytest.mark.quick_cases("install")
+@pytest.mark.slow(but=["install"])
 @pytest.mark.parametrize("page", [name for name, examples in EXAMPLES.items() if examples])
 def test_examples_of_a_page_work_in_their_order(
     page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]

@@ -78,7 +78,7 @@ def test_table_of_samples_has_the_editions_that_the_window_opens() -> None:
     assert names == {_IMPORTED_SAMPLE, *map(newest_edition, sample_names())}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("title", "name", "nodes", "vms"), SAMPLES, ids=[row[1] for row in SAMPLES])
 def test_table_of_samples_has_their_titles_and_sizes(title: str, name: str, nodes: str, vms: str) -> None:
     record = load_sample(name).record

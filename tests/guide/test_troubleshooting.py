@@ -5,11 +5,12 @@ import re
 import pytest
 from write_reference import GUIDE
 
+pytestmark = pytest.mark.slow
+
 TOP = GUIDE.parents[1]
 _BREAK_IN_A_STRING = re.compile(r'"\n\s*f?"')
 
 
-@pytest.mark.thorough
 def test_every_quoted_message_is_in_the_program() -> None:
     page = (GUIDE / "1-get-started" / "8-troubleshooting.md").read_text(encoding="utf-8")
     quotes = re.findall(r'"([^"]+)"', " ".join(page.split()))

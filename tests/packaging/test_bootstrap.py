@@ -311,7 +311,7 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     mypy = [f"-m mypy --platform {one} --cache-dir .mypy_cache/{one}" for one in ("linux", "win32", "darwin")]
     mypy[1:] = [f"{words} --follow-imports silent hvgui/cli/terminal.py" for words in mypy[1:]]
     assert sorted(before) == sorted(["-m ruff check", "-m ruff format --check", "lint-imports", *mypy])
-    assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -m not thorough -x"
+    assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -x"
     printed = capsys.readouterr().out
     for words in before:
         assert (f"{words} said this" in printed) == bool(failing and failing in words)
@@ -319,10 +319,29 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     checked.clear()
     monkeypatch.delenv("CI")
     assert commands.main(["test"], "") == (0 if failing in ("linux", "win32", "darwin", "") else 1)
-    assert checked[-1] == last.replace("-m not thorough -x", "--assert=plain --showlocals")
+    assert checked[-1] == last.replace("-x", "--assert=plain --showlocals")
     assert [words for words in checked if "mypy" in words] == []
     assert commands.main(["test", "--all"], "") == (1 if failing else 0)
     assert sorted(words for words in checked if "mypy" in words) == sorted(mypy)
+
+
+@pytest.mark.parametrize(
+    ("part", "has_mypy"),
+    [("--part 1/8", True), ("--part=1/2", True), ("--part 2/8", False), ("--part=11/12", False)],
+)
+def test_only_the_first_part_runs_mypy(
+    monkeypatch: pytest.MonkeyPatch, started: list[list[str]], part: str, has_mypy: bool
+) -> None:
+    asked: list[list[str]] = []
+
+    def finish(command: list[str], **_named: object) -> subprocess.CompletedProcess[str]:
+        asked.append(command)
+        return subprocess.CompletedProcess(command, 0, "")
+
+    monkeypatch.setattr(subprocess, "run", finish)
+    assert commands.main(["test", "--all", *part.split()], "") == 0
+    assert any("mypy" in command for command in asked) == has_mypy
+    assert " ".join(asked[-1]).endswith(f"--all {part}")
 
 
 def test_warning_of_a_check_that_passes_is_shown(
@@ -431,7 +450,7 @@ def test_each_package_has_exactly_one_pin() -> None:
     assert sorted(names) == sorted(set(names))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.skipif(find_spec("importlinter") is None, reason="the linters aren't installed, as under Wine")
 def test_everything_that_gets_installed_is_pinned() -> None:
     pinned = {canonicalize_name(pin.name) for pin in _pins()}

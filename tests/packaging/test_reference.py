@@ -25,14 +25,14 @@ def test_generated_tables_are_up_to_date(path):
     assert with_tables(page) == page, "run packaging/generators/write_reference.py"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_table_is_on_one_page():
     found = list(MARKED.finditer(TEXT))
     assert {one["name"] for one in found} == TABLES.keys()
     assert len({one["mark"] for one in found}) == len(found) == len(re.findall("<!-- end of (?!speed)", TEXT))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.checklist
 def test_every_command_and_request_is_described_once():
     assert sorted(re.findall(r"^### hvgui (\S+)$", TEXT, re.MULTILINE)) == sorted(COMMANDS), (
@@ -44,7 +44,7 @@ def test_every_command_and_request_is_described_once():
     )
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.checklist
 def test_every_key_that_describes_a_cluster_has_a_row():
     assert documented_keys() == read_keys().keys(), "List the key in packaging/generators/reference/scenario_keys.py."
@@ -52,7 +52,7 @@ def test_every_key_that_describes_a_cluster_has_a_row():
     assert set(" ".join(marks).split()) == {path.partition(".")[0] for path in read_keys()}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_request_key_documents_its_format():
     for kind in REQUEST_TYPES.values():
         assert all(expected for expected, _ in keys_of(kind).values())

@@ -24,7 +24,7 @@ def test_files_that_reach_the_system_are_chosen(tmp_path: Path) -> None:
     assert set(system_dependent_files(tmp_path)) == {f"hvgui/{name}" for name in dependent}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_standard_module_whose_types_differ_is_listed() -> None:
     mypy = importlib.util.find_spec("mypy")
     if mypy is None or mypy.origin is None:

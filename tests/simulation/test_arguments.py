@@ -94,7 +94,7 @@ def test_wrong_argument_is_caught_by_programs_for_earlier_releases() -> None:
     assert all(issubclass(WrongArgumentError, kind) for kind in (ValueError, TypeError, LabError))
 
 
-@pytest.mark.quick_cases("int64")
+@pytest.mark.slow(but=["int64"])
 @pytest.mark.parametrize("kind", [np.int64, np.uint8, np.float32, float, Decimal, np.array])
 def test_other_kinds_of_numbers_give_the_same_lab(kind: Any, tmp_path: Path) -> None:
     def lived(number: Any) -> Lab:
@@ -110,7 +110,7 @@ def test_other_kinds_of_numbers_give_the_same_lab(kind: Any, tmp_path: Path) -> 
     assert state(reopened(lived(kind), tmp_path)) == state(lived(int))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_with_options_from_a_table_leaves_a_lab_that_opens(lab: Lab, tmp_path: Path) -> None:
     options: Any = {"simultaneous_migrations": 4.0, "install_minutes": np.int64(1), "move_back": np.False_}
     options |= {"seeds": np.float64(1), "start": datetime.time(0, 1), "nodes": np.array(["NODE2"])}

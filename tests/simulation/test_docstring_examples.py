@@ -11,7 +11,7 @@ import hvgui.simulation
 MODULES = [one.name for one in pkgutil.iter_modules(hvgui.simulation.__path__, "hvgui.simulation.")]
 
 
-@pytest.mark.quick_cases("hvgui.simulation")
+@pytest.mark.slow(but=["hvgui.simulation"])
 @pytest.mark.parametrize("name", [hvgui.simulation.__name__, *MODULES])
 def test_examples_in_docstrings(name: str) -> None:
     assert doctest.testmod(importlib.import_module(name)).failed == 0
@@ -23,7 +23,7 @@ def test_docstrings_have_examples() -> None:
     assert len(tests) >= 4
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["hvgui.cluster.results.brief", "hvgui.lab.forecasts.judge", "hvgui.requests.verdicts.margins"]
 )

@@ -36,7 +36,7 @@ def test_record_and_id_mean_one_vm(lab: Lab, which: int) -> None:
         assert copy.figures.vm(reference)["memory_bytes"][-1] == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "use",
     [
@@ -70,7 +70,7 @@ def test_vm_cannot_get_the_name_of_the_role_of_a_namesake(lab: Lab) -> None:
         lab.ask("rename-vm", vm="ERP", name=role)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_command_line_takes_the_id(lab: Lab, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "grove.hvlab"
     lab.save(path)
@@ -80,7 +80,7 @@ def test_command_line_takes_the_id(lab: Lab, tmp_path: Path, capsys: pytest.Capt
     assert [vm.is_running for vm in twins(Lab.load(path))] == [True, False]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("deletes", [False, True])
 def test_runbook_changes_only_one_of_them(deletes: bool, tmp_path: Path, real: MockCluster) -> None:
     content = realistic_inventory()

@@ -17,6 +17,8 @@ from hvgui.lab.batch.verification import verify
 from tests.harness.inventories.written_inventory import write_inventory
 from tests.harness.long_form import short_or_long
 
+pytestmark = pytest.mark.slow
+
 SEED = int(os.environ.get("HVGUI_TEST_SEED", "1"))
 MAKERS = {"new", "sample", "open", "inventory", "load"}
 SLOW = {"what_if", "validate", "balance", "balance_plan", "save", "run_until", "plan_maintenance", "rehearse"}
@@ -71,7 +73,6 @@ def call(lab: Lab, name: str, chance: random.Random, folder: Path) -> None:
     assert repr(found)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("platform", PROFILES)
 def test_every_method_works_or_says_why_not(platform: str, tmp_path: Path) -> None:
     chance = random.Random(f"{SEED} {platform}")

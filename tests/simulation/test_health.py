@@ -9,7 +9,7 @@ from hvgui.lab.messages.errors import LabError
 from tests.harness.clusters.ailing_cluster import ISO_KEY, ailing_record
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_fix_is_tried_on_a_copy_and_then_made() -> None:
     lab = Lab(ailing_record())
     health = lab.health()
@@ -25,7 +25,7 @@ def test_fix_is_tried_on_a_copy_and_then_made() -> None:
     assert finding.title in pickle.loads(pickle.dumps(health)).report()  # noqa: S301  our own data
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_accepted_risk_stays_listed_but_does_not_count() -> None:
     lab = Lab(ailing_record())
     lab.accept_risk(ISO_KEY, "Known")

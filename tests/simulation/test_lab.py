@@ -194,7 +194,7 @@ def test_questions_leave_the_lab_as_it_is(lab: Lab) -> None:
     assert lab.world.cluster.record() == before
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_answers_print_as_short_tables_with_names() -> None:
     lab = Lab.sample("small-business", seed=7)
     assert repr(lab.forecast("live-migrate", vm="DC01", to="HV02")).startswith("Will take about ")
@@ -217,7 +217,7 @@ def test_names_in_answers_are_escaped_in_a_notebook() -> None:
     assert "<td>R&amp;D</td>" in lab.balance_plan()._repr_html_()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_balance_carries_out_its_plan() -> None:
     lab = Lab.sample("small-business", seed=7)
     plan = lab.balance_plan()
@@ -286,7 +286,7 @@ def test_load_takes_a_scenario_whose_processor_has_the_cores_of_its_model(tmp_pa
         Lab.load(path)
 
 
-@pytest.mark.quick_cases("cut-link")
+@pytest.mark.slow(but=["cut-link"])
 @pytest.mark.parametrize("do", ["cut-link", "fail-san", "save", "crash-node", "drain-node"])
 def test_lab_saved_right_after_a_request_passes_verify(lab: Lab, do: str, tmp_path: Path) -> None:
     keys = {"cut-link": {"node": "NODE1", "network": lab.networks[0]}, "fail-san": {"san": lab.sans[0]}}

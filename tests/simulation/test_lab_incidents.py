@@ -54,7 +54,7 @@ def _now(simulated: SimulatedCluster) -> datetime:
     return datetime.fromtimestamp(simulated.now_ms / 1000, UTC)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_logged_crash_is_told_by_the_lab_and_health_also_after_reopening_and_reading_again(tmp_path: Path) -> None:
     simulated = _simulated()
     cluster = simulated.world.cluster
@@ -93,7 +93,7 @@ def test_logged_crash_is_told_by_the_lab_and_health_also_after_reopening_and_rea
     assert Lab(again).what_happened().blind_spots[-1].ended_ns == Lab(again).world.cluster.calendar.read_ns
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_of_a_recording_has_its_outages(tmp_path: Path) -> None:
     source = SteppedSource(_simulated())
     session = FollowedSession(source, tmp_path / "night.hvrec")

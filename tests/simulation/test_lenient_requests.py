@@ -52,7 +52,7 @@ def test_stored_copy_keeps_the_meaning_of_its_release(lab: Lab, stored: dict[str
     assert is_connected(lab, "COPY") is expected
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("flags", "in_lab", "in_runbook"),
     [((), True, False), (("--disconnected",), False, False), (("--connect-anyway",), True, True)],
@@ -102,8 +102,7 @@ def test_rounding_hides_no_refusal(lab: Lab) -> None:
     assert [problem.code for problem in request.refusals(lab.world.cluster)] == ["name-taken"]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("live-migrate")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words",
     [

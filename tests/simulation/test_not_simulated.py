@@ -33,7 +33,7 @@ def lab_without(folder: Path, query: str, key: str) -> Lab:
     return imported(with_failed_query(sound_inventory(), 0, query, key), folder)
 
 
-@pytest.mark.quick_cases("expand-disk")
+@pytest.mark.slow(but=["expand-disk"])
 @pytest.mark.parametrize("kind", CASES)
 def test_request_is_unknown_when_what_it_works_on_was_not_read(tmp_path: Path, kind: str) -> None:
     failure, values = CASES[kind]
@@ -64,7 +64,7 @@ def test_refusal_stands_when_it_rests_on_what_was_read(tmp_path: Path) -> None:
         imported(sound_inventory(), tmp_path).ask("expand-disk", vm=RUNNING_VM, slot="SCSI 0:5", size="120 GB")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_runbook_names_the_request_that_it_leaves_out(tmp_path: Path) -> None:
     lab = lab_without(tmp_path, *DISKS)
     lab.ask("take-snapshot", vm=RUNNING_VM)
@@ -74,7 +74,7 @@ def test_runbook_names_the_request_that_it_leaves_out(tmp_path: Path) -> None:
     assert "Do it by hand" in report.read_text(encoding="utf-8")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_json_of_ask_says_whether_the_answer_is_unknown(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "wood.hvlab"
     lab_without(tmp_path, *DISKS).save(path)

@@ -105,7 +105,7 @@ def test_migration_begins_late_if_other_cables_come_first() -> None:
     assert seconds[1] - seconds[0] == pytest.approx(60, abs=10)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("platform", "stop", "is_held"),
     [("2008 R2 SP1", "save", True), ("2025", "save", True), ("2025", "shut down", False)],

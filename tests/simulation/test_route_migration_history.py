@@ -105,7 +105,7 @@ def with_bad_route(trouble: str, usual_moves: int = 0, bad_moves: int = 3) -> Pa
 @pytest.mark.parametrize("trouble", TROUBLES)
 @pytest.mark.parametrize(
     ("usual_moves", "bad_moves"),
-    [(0, 2), *(pytest.param(*counts, marks=pytest.mark.thorough) for counts in ((14, 3), (3, 12)))],
+    [(0, 2), *(pytest.param(*counts, marks=pytest.mark.slow) for counts in ((14, 3), (3, 12)))],
 )
 def test_bad_route_warns_and_is_the_last_choice(trouble: str, usual_moves: int, bad_moves: int, tmp_path: Path) -> None:
     lab = with_bad_route(trouble, usual_moves, bad_moves).lab(tmp_path)
@@ -235,7 +235,7 @@ def test_rehearsed_move_does_not_settle_a_bad_route(tmp_path: Path, trouble: str
     assert BAD_ROUTE in {risk.code for risk in risks_of_rehearsed_moves(world.cluster, recorder.tasks)}
 
 
-@pytest.mark.quick_cases("failed")
+@pytest.mark.slow(but=["failed"])
 @pytest.mark.parametrize("trouble", TROUBLES)
 def test_bad_route_has_one_finding_that_names_its_nodes(trouble: str, tmp_path: Path) -> None:
     findings = first_look(with_bad_route(trouble).lab(tmp_path).world.cluster).findings

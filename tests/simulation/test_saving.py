@@ -57,7 +57,7 @@ def test_runbook_is_saved_again_until_somebody_edits_it(lab: Lab, tmp_path: Path
     assert (b"third time" in script.read_bytes(), steps.read_text()) == (False, "edited")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_report_replaces_an_earlier_one_but_no_other_page(lab: Lab, tmp_path: Path) -> None:
     lab.health().save_report(tmp_path / "health.html")
     lab.health().save_report(tmp_path / "health.html")

@@ -90,7 +90,7 @@ def test_copy_of_a_real_cluster_is_private(tmp_path: Path) -> None:
     assert stat.S_IMODE(path.with_name("copy.hvlab").stat().st_mode) == 0o600
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_saving_twice_adds_each_request_once(path: Path) -> None:
     count, lab = len(titles_of(path)), continued(path)
     lab.save(path, "Renamed")
@@ -99,7 +99,7 @@ def test_saving_twice_adds_each_request_once(path: Path) -> None:
     assert (len(titles_of(path)), read_lab(path).name) == (count + 2, "Again")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_file_that_has_changed_is_not_replaced(path: Path) -> None:
     history, lab = history_of(path), continued(path)
     assert cli.main(["ask", str(path), "change-tags", "vm=WEB0001", "add=x"]) == 0
@@ -111,7 +111,7 @@ def test_file_that_has_changed_is_not_replaced(path: Path) -> None:
     assert history < history_of(path.with_name("mine.hvlab"))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_force_replaces_a_file_that_has_changed(path: Path) -> None:
     lab = continued(path)
     path.write_bytes(b"no lab")
@@ -119,7 +119,7 @@ def test_force_replaces_a_file_that_has_changed(path: Path) -> None:
     assert snapshot(Lab.open(path).world) == snapshot(lab.world)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_looking_at_the_file_in_the_window_is_no_change(path: Path) -> None:
     lab = continued(path)
     with driven(path):
@@ -127,7 +127,7 @@ def test_looking_at_the_file_in_the_window_is_no_change(path: Path) -> None:
     lab.save(path)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_fork_does_not_replace_what_its_original_has_saved(path: Path) -> None:
     lab = continued(path)
     fork = lab.fork()
@@ -136,7 +136,7 @@ def test_fork_does_not_replace_what_its_original_has_saved(path: Path) -> None:
         fork.save(path)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_fork_with_another_seed_does_not_replace_the_file(path: Path) -> None:
     fork = continued(path).fork(seed=99)
     for lab in (fork, fork.fork()):
@@ -146,7 +146,7 @@ def test_fork_with_another_seed_does_not_replace_the_file(path: Path) -> None:
     assert titles_of(path.with_name("other.hvlab")) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_history_stays_if_the_file_is_gone_and_the_lab_was_pickled(path: Path) -> None:
     history, lab = history_of(path), continued(path)
     path.unlink()
@@ -154,7 +154,7 @@ def test_history_stays_if_the_file_is_gone_and_the_lab_was_pickled(path: Path) -
     assert history < history_of(path)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_undone_command_can_be_redone_until_the_program_goes_on(path: Path) -> None:
     with driven(path) as window:
         assert window.answer(window.session.undo()).accepted
@@ -167,7 +167,7 @@ def test_undone_command_can_be_redone_until_the_program_goes_on(path: Path) -> N
     assert verify(path).agrees
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_runbook_has_only_the_requests_of_the_program(path: Path) -> None:
     script, _ = continued(path).save_runbook(path.with_suffix(".ps1"))
     text = script.read_text(encoding="utf-8-sig")
@@ -175,8 +175,7 @@ def test_runbook_has_only_the_requests_of_the_program(path: Path) -> None:
     assert "Suspend-VM" not in text
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1-r2-article.hvlab")
+@pytest.mark.slow
 @pytest.mark.parametrize("name", RELEASED)
 def test_released_lab_is_continued_and_backed_up(name: str, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / name, tmp_path / "old.hvlab"))

@@ -108,7 +108,7 @@ def test_corrections_are_not_steps_of_a_runbook(tmp_path: Path) -> None:
     assert runbook.left_out == ("Correct the memory of NODE1: this only corrects what the lab knows.",)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_new_reading_keeps_entered_values_unless_it_knows_them(tmp_path: Path) -> None:
     lab = Lab.inventory(saved(_with_gaps(with_history=True), tmp_path))
     _correct_everything(lab)
@@ -147,7 +147,7 @@ def test_replaced_week_is_kept_but_not_used(tmp_path: Path) -> None:
     assert (lab.sources()["cpu load"], lab.sources()["disk load"]) == ({"measured": 5, "entered": 1}, {"measured": 6})
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_calibration_survives_an_upgrade_but_its_accuracy_is_no_longer_claimed(tmp_path: Path) -> None:
     lab = Lab.inventory(saved(measured_inventory(24), tmp_path))
     cluster, timings = lab.world.cluster, lab.world.cluster.profile.timings
@@ -169,7 +169,7 @@ def test_calibration_survives_an_upgrade_but_its_accuracy_is_no_longer_claimed(t
     assert lab.sources()["migration speed"] == {"estimated": 1}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_command_prints_the_table_that_programs_get(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = saved(measured_inventory(), tmp_path)
     command = ["inventory", str(path), "-o", str(tmp_path / "own.hvlab"), "--force"]

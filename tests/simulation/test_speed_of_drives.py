@@ -13,6 +13,8 @@ from hvgui.lab.importing.reimport import with_lab_settings
 from tests.harness.inventories.one_host import half_read, host_file, server
 from tests.harness.inventories.places_with_space import inventory_with, lab_from
 
+pytestmark = pytest.mark.slow
+
 _FIXED_DISK = {"kind": "fixed", "name": "data", "size": "20 GB", "node": "MILL-HV1"}
 JOBS: dict[str, tuple[str, dict[str, Any], str]] = {
     "zeros": ("add-disks", {"vm": "DC1", "disks": [_FIXED_DISK | {"folder": "D:\\VMs"}]}, ""),
@@ -32,8 +34,6 @@ def range_of(lab: Lab, job: str) -> TimeRange:
     return lab.forecast(request, **keys).time_range
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("zeros")
 @pytest.mark.parametrize("job", JOBS)
 def test_timed_job_narrows_the_next_one_on_its_route(lab: Lab, job: str) -> None:
     before = range_of(lab, job)
@@ -46,8 +46,6 @@ def test_timed_job_narrows_the_next_one_on_its_route(lab: Lab, job: str) -> None
     assert (after.low_seconds, after.seconds, after.high_seconds) == pytest.approx((70, 100, 175), rel=0.1)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("move-40")
 @pytest.mark.parametrize("megabytes_per_second", [40, 2000])
 @pytest.mark.parametrize("job", JOBS)
 def test_entered_copy_narrows_every_job_on_its_drive(lab: Lab, job: str, megabytes_per_second: int) -> None:
@@ -63,7 +61,6 @@ def test_entered_copy_narrows_every_job_on_its_drive(lab: Lab, job: str, megabyt
     assert after.high_seconds < 4 * after.low_seconds
 
 
-@pytest.mark.extended
 def test_one_drive_says_nothing_about_another(lab: Lab) -> None:
     before = range_of(lab, "zeros")
     lab.ask("enter-copy-time", drive="E:", size="100 GB", took="100 s")
@@ -71,7 +68,6 @@ def test_one_drive_says_nothing_about_another(lab: Lab) -> None:
     assert range_of(lab, "zeros") == before
 
 
-@pytest.mark.thorough
 def test_speeds_outlast_saving_a_correction_and_a_new_reading(lab: Lab, tmp_path: Path) -> None:
     newer = lab.world.cluster.record()
     lab.ask("enter-copy-time", drive="D:", size="100 GB", took="100 s")
@@ -84,7 +80,6 @@ def test_speeds_outlast_saving_a_correction_and_a_new_reading(lab: Lab, tmp_path
         assert learned == [("C:", (), 0), ("D:", (GIB,), 1), ("E:", (), 0)]
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("job", [{}, {"job": "zeros"}], ids=["copy", "job"])
 def test_time_needs_one_place_that_the_lab_knows(lab: Lab, tmp_path: Path, job: dict[str, str]) -> None:
     def codes(lab: Lab, **place: str) -> list[str]:

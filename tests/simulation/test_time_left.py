@@ -7,6 +7,8 @@ from hvgui.engine.metrics import migration_progress
 from tests.harness.inventories.realistic_inventory import vm_entry
 from tests.harness.request_cases.disk_cases import Grove
 
+pytestmark = pytest.mark.slow
+
 
 def _busy_vm_on_slow_links(content):
     sizes = {"MemoryStartup": 64 * GIB, "MemoryAssigned": 64 * GIB, "MemoryDemand": 51 * GIB}
@@ -18,7 +20,6 @@ def _busy_vm_on_slow_links(content):
             adapter["Speed"] = 10**9
 
 
-@pytest.mark.extended
 def test_time_left_covers_a_guest_whose_passes_hardly_shrink(tmp_path):
     lab = Grove(tmp_path, _busy_vm_on_slow_links).lab
     lab.ask("live-migrate", vm="SQL", to="ASH")

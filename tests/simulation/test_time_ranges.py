@@ -70,7 +70,7 @@ def test_made_up_lab_has_one_time_and_an_exact_blackout() -> None:
         assert "or less" not in answer.message
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copy_on_an_unknown_san_covers_the_published_speeds(lab: Lab) -> None:
     answer, size_bytes = moved(lab, Lab.forecast)
     assert answer.time_range.guess is Guess.STORAGE_SPEED
@@ -124,7 +124,7 @@ def test_live_migration_has_a_range_and_a_rough_blackout(lab: Lab) -> None:
     assert answer.blackout_seconds.high >= 1.0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_what_if_gives_the_range_of_a_drain_and_a_rough_blackout(lab: Lab, tmp_path, capsys) -> None:
     path = tmp_path / "real.hvlab"
     lab.save(path)
@@ -138,7 +138,7 @@ def test_what_if_gives_the_range_of_a_drain_and_a_rough_blackout(lab: Lab, tmp_p
     assert all(outcome["range_seconds"][0] < outcome["seconds"] < outcome["range_seconds"][1] for outcome in ranged)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_fix_that_moves_files_has_a_range() -> None:
     world = Lab.load("inherited-cluster").world
     finding = first_look(world.cluster).finding("volume-full:files")
@@ -233,7 +233,7 @@ def test_timed_zeros_beat_all_that_was_entered(lab: Lab, seconds: int, has_odx: 
     assert time_range.ends_seconds == pytest.approx((0.7 * seconds, 1.75 * seconds), rel=0.01)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_timed_job_does_not_narrow_another_route(lab: Lab) -> None:
     other_volume = lab.volumes[1].name
     before = (moved(lab)[0].time_range.ends_seconds, fixed_disk(lab, volume=other_volume).ends_seconds)
@@ -264,7 +264,7 @@ def test_job_of_another_size_says_less_and_a_short_one_nothing(lab: Lab, took: s
     assert time_range.is_too_wide is is_too_wide
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_earlier_copy_allows_for_faster_zeros_and_for_the_export_before_a_clone(lab: Lab) -> None:
     lab.ask("set-odx", san="SAN", supported=False)
     lab.ask("enter-copy-time", san="SAN", size="20 GB", took="200 s")
@@ -293,7 +293,7 @@ def test_timed_job_outlasts_saving_and_a_new_reading_but_not_an_entered_speed(la
     assert lab.world.cluster.sans[0].timed_jobs == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_merge_has_a_range(lab: Lab) -> None:
     lab.ask("take-snapshot", vm="ERP")
     lab.run_until_idle()
@@ -309,7 +309,7 @@ def test_merge_has_a_range(lab: Lab) -> None:
     assert answer.message.count(merge.merge_range.doubt) == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_fits_its_window_only_if_its_slow_end_does(lab: Lab) -> None:
     def planned(minutes: int):
         return lab.plan_maintenance(start="01:00", end=f"{1 + minutes // 60:02}:{minutes % 60:02}", seeds=2)
@@ -329,7 +329,7 @@ def test_plan_fits_its_window_only_if_its_slow_end_does(lab: Lab) -> None:
     assert offered.end_ns - too_short.forecast.night.start_ns >= slow_seconds * 1e9
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_runbook_and_its_json_give_the_range_beside_the_old_keys(lab: Lab, tmp_path, capsys) -> None:
     lab.ask("add-disks", vm="ERP", disks=FIXED_DISK)
     lab.run_until_idle()
@@ -344,7 +344,7 @@ def test_runbook_and_its_json_give_the_range_beside_the_old_keys(lab: Lab, tmp_p
     assert "The speed of SAN isn't known." in script
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rehearsal_gives_the_range_of_a_drain_in_its_json(tmp_path, capsys) -> None:
     inventory = write_realistic_inventory(tmp_path)
     scenario = tmp_path / "drain.toml"

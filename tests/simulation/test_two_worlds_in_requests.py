@@ -132,7 +132,7 @@ def _rehearsed(request: Request, lab: Lab, folder: Path) -> Iterator[Shown]:
         yield from sentences(f"{place} (report)", words)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PARTIAL_INVENTORIES)
 def test_every_check_and_script_marks_what_rests_on_a_stand_in(tmp_path: Path, name: str) -> None:
     def look(inventory: Path) -> list[Shown]:
@@ -143,7 +143,7 @@ def test_every_check_and_script_marks_what_rests_on_a_stand_in(tmp_path: Path, n
     assert not faults, "\n".join(faults)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_forecast_and_runbook_marks_what_rests_on_a_stand_in(tmp_path: Path) -> None:
     def look(inventory: Path) -> Iterator[Shown]:
         lab = Lab.inventory(inventory)

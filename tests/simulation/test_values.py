@@ -70,7 +70,7 @@ def test_copies_keep_their_links(lab: Lab, copied: Callable[[Any], Any]) -> None
     assert repr(copied(lab.tasks)) == repr(lab.tasks)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_answers_and_plans_can_be_pickled() -> None:
     lab = Lab.new(nodes=2, vms=1)
     plan = lab.plan_maintenance(start="00:01", seeds=1, watch=lambda *_: True)

@@ -59,7 +59,7 @@ def verb_of(result: Forecast) -> str:
     return "".join(verbs[entry.kind] for entry in result.harm.vms)
 
 
-@pytest.mark.parametrize("other_moves", [0, pytest.param(12, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("other_moves", [0, pytest.param(12, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("own_moves", "is_slow", "verb"),
     [
@@ -97,7 +97,7 @@ def test_moves_of_last_year_are_no_recent_record(tmp_path: Path) -> None:
     assert move_of(lab_of(with_past((BAD, BAD), 0, days_ago=300), tmp_path)).time_range.record == ""
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_good_record_does_not_shorten_a_long_blackout(tmp_path: Path) -> None:
     results = []
     for own_moves in ((), (USUAL, USUAL)):
@@ -110,7 +110,7 @@ def test_good_record_does_not_shorten_a_long_blackout(tmp_path: Path) -> None:
     assert results[0].time_range == results[1].time_range
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("other_moves", [0, 12])
 def test_unread_link_is_like_its_peers_and_stays_unknown(other_moves: int, tmp_path: Path) -> None:
     content = inventory(vm(0), vm(1), nodes=3, migrationEvents=with_past((), other_moves)["migrationEvents"])
@@ -126,7 +126,7 @@ def test_unread_link_is_like_its_peers_and_stays_unknown(other_moves: int, tmp_p
     assert time_range.high_seconds < 3 * time_range.low_seconds
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_network_of_which_no_link_was_read_promises_no_losses(tmp_path: Path) -> None:
     content = inventory(vm(0, vcpus=32, gib=128, CPUUsage=40))
     for host in content["hosts"]:
@@ -137,7 +137,7 @@ def test_network_of_which_no_link_was_read_promises_no_losses(tmp_path: Path) ->
     assert "Clients may lose their connections." in result.message
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("query", ["services", "Get-VMSwitch", "recent errors"])
 def test_half_read_node_is_no_best_target_unless_all_are(query: str, tmp_path: Path) -> None:
     def rated(*half_read: str) -> list[tuple[int, float]]:

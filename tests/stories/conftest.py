@@ -111,7 +111,7 @@ def styled_application(qapp: QApplication) -> QApplication:
 @pytest.fixture(
     params=[
         pytest.param(None, id=OWN_FAMILY),
-        *(pytest.param(fonts, id=fonts.family, marks=pytest.mark.thorough) for fonts in OTHER_FONTS),
+        *(pytest.param(fonts, id=fonts.family, marks=pytest.mark.slow) for fonts in OTHER_FONTS),
     ]
 )
 def each_font(request: pytest.FixtureRequest, styled_application: QApplication) -> Iterator[None]:

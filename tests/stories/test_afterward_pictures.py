@@ -22,6 +22,8 @@ from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 from tests.harness.window.user_actions import wait_for_color
 
+pytestmark = pytest.mark.slow
+
 LARGE_SCREEN = QSize(1920, 1040)
 
 
@@ -82,7 +84,6 @@ def test_click_opens_the_week_of_a_warning_and_the_start_brings_the_live_graph_b
     assert open_topic(dialog) is None
 
 
-@pytest.mark.thorough
 def test_later_warning_opens_nothing_and_the_users_choice_stays(user_in) -> None:
     user = user_in(shared_peak())
     dialog = migrates(user, ["RDS2"], "C")
@@ -104,7 +105,6 @@ def test_later_warning_opens_nothing_and_the_users_choice_stays(user_in) -> None
     assert dialog.focusWidget() is dialog.banner.afterward.items[RowTopic.PEAK]
 
 
-@pytest.mark.thorough
 def test_picture_takes_the_place_of_the_overview_of_several_vms(user_in) -> None:
     user = user_in(shared_peak())
     dialog = migrates(user, ["RDS0", "RDS1"], "B")
@@ -180,7 +180,6 @@ def test_add_disk_opens_on_its_stage_and_keeps_a_clicked_picture_while_the_user_
     user.until(dialog.graphs.graph.isVisible)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("entry", "kind"), [("Add disk...", AddDiskDialog), ("Import with new ID...", ImportDialog)])
 def test_picture_takes_the_place_of_the_stage_on_a_large_screen_too(user_in, entry: str, kind: type) -> None:
     user = user_in(filling_volume(free_gb=200), LARGE_SCREEN)
@@ -196,7 +195,6 @@ def test_picture_takes_the_place_of_the_stage_on_a_large_screen_too(user_in, ent
     assert dialog.graphs.height() <= dialog.graphs.parentWidget().height(), "nothing scrolls"
 
 
-@pytest.mark.thorough
 def test_dynamic_memory_opens_a_picture_only_on_a_click(user_in) -> None:
     demands_gb = {"APP": 16, "SQL": 20, "WEB": 16}
     lab = lab_of(nodes_of("ABC") + "".join(dynamic_vm(name, "A", need, need) for name, need in demands_gb.items()))

@@ -26,7 +26,7 @@ from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.promises import Promise, broken_promises, left_by_cancel
 from tests.harness.window.user_actions import press_main
 
-pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 _LAB_COUNT = 56
 _JOBS = (
@@ -143,7 +143,6 @@ class _User:
         return self._app.bridge.session._loop.world
 
 
-@pytest.mark.quick_cases("1", "17")
 @pytest.mark.parametrize("seed", range(_LAB_COUNT))
 def test_dialogs_do_what_they_have_promised_in_a_tight_lab(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], seed: int

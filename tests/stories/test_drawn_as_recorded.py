@@ -21,7 +21,7 @@ from tests.harness.window.drawings.pairs import delay_ns_of
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import wait_for_color
 
-pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 
 def uneven_lab(fast_node=NODE1):

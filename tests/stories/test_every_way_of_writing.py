@@ -19,7 +19,7 @@ from tests.harness.files.ways_of_writing import COMMAND_WAYS, PYTHON_WAYS, SESSI
 from tests.harness.files.writing_code import plain_writes, writing_functions
 from tests.harness.window.ways_of_saving import WINDOW_WAYS, WindowSource
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no modes")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(sys.platform == "win32", reason="Windows has no modes")]
 
 _ENTRANCES = {"command": COMMAND_WAYS, "python": PYTHON_WAYS, "session": SESSION_WAYS, "window": WINDOW_WAYS}
 WAYS = {f"{entrance}: {name}": way for entrance, ways in _ENTRANCES.items() for name, way in ways.items()}
@@ -99,7 +99,6 @@ def assert_readers(folder: Path, *, are_private: bool) -> None:
         assert is_private is (are_private or ".key." in file.name), file.name
 
 
-@pytest.mark.thorough
 @pytest.mark.usefixtures("forecasts_in_this_process")
 @pytest.mark.parametrize("name", WAYS)
 def test_way_keeps_what_has_to_stay_and_hides_a_real_cluster(name: str, source_of, tmp_path: Path) -> None:
@@ -127,7 +126,6 @@ def test_way_keeps_what_has_to_stay_and_hides_a_real_cluster(name: str, source_o
     assert_readers(path.parent, are_private=way.readers is not Readers.EVERYBODY)
 
 
-@pytest.mark.thorough
 @pytest.mark.usefixtures("forecasts_in_this_process")
 @pytest.mark.parametrize("name", [name for name, way in WAYS.items() if way.readers is Readers.BY_SOURCE])
 def test_way_shares_a_made_up_cluster(name: str, source_of, tmp_path: Path) -> None:
@@ -136,12 +134,10 @@ def test_way_shares_a_made_up_cluster(name: str, source_of, tmp_path: Path) -> N
     assert_readers(path.parent, are_private=False)
 
 
-@pytest.mark.thorough
 def test_every_function_that_calls_the_writer_has_a_way() -> None:
     tried = {function for way in WAYS.values() for function in way.functions}
     assert writing_functions() == tried | UNDER_OWN_NAMES, "Add the new way of writing to WAYS."
 
 
-@pytest.mark.thorough
 def test_nothing_else_writes_past_the_writer() -> None:
     assert plain_writes() == PLAIN_WRITES, "Write a user's file with exchange/files/atomic_write.py."

@@ -20,6 +20,8 @@ from hvgui.requests.core.problems import Problem
 from tests.harness.window.migrate_dialog import is_judged, open_migrate_dialog
 from tests.harness.window.newcomer import Newcomer
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def user(qtbot, furnished, monkeypatch) -> Newcomer:

@@ -16,7 +16,7 @@ from hvgui.simulation.named_requests import requests_named
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import cluster_of
 
-pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 VM = "APP02"
 UP, SAME, DOWN = 1, 0, -1
@@ -135,7 +135,6 @@ def await_moves(user, dialog, before, directions, name):
     user.qtbot.waitUntil(check)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("entry", FIGURES)
 def test_each_figure_follows_its_inputs_or_is_marked_as_assumed(qtbot, furnished, entry):
     user = Newcomer(qtbot, furnished(sample("todays-business")))

@@ -20,7 +20,7 @@ from tests.harness.window.drawings.lines import agreeing_pairs
 from tests.harness.window.layout_rest import restless_widgets
 from tests.harness.window.newcomer import Newcomer
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 _APPS = ("APP0001", "APP0002", "APP0003", "APP0004", "APP0005")
 
 

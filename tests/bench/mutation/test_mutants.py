@@ -22,7 +22,7 @@ raise SystemExit(with_quick_tests([*tests, "tests/requests/conditions/test_memor
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="each mutant runs in a fork")
 def test_only_mutants_that_change_nothing_or_are_not_reached_survive() -> None:
     done = subprocess.run([sys.executable, "-c", TRIAL], cwd=TOP, capture_output=True, text=True, check=False)

@@ -22,7 +22,7 @@ def lab(tmp_path: Path) -> Path:
     return path
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_is_created_started_and_kept(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     values = ["name=WEB09", "node=HV02", "memory=2 GB", "volume=Volume1", "then_start=true"]
     assert main(["ask", str(lab), "new-vm", *values]) == 0
@@ -30,7 +30,7 @@ def test_vm_is_created_started_and_kept(lab: Path, capsys: pytest.CaptureFixture
     assert Lab.open(lab).vms["WEB09"].is_running
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drain_is_awaited_and_reported_as_json(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["ask", str(lab), "drain-node", "node=HV01", "--json"]) == 0
     output = json.loads(capsys.readouterr().out)
@@ -44,7 +44,7 @@ def test_pattern_requests_each_vm_and_reports_refusals(lab: Path, capsys: pytest
     assert output.count("refused") == 2
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_tags_of_several_vms_are_changed(lab: Path) -> None:
     assert main(["ask", str(lab), "change-tags", "vm=SQL0*", "add=sql, 2nd floor", "remove=database"]) == 0
     vms = Lab.open(lab).vms
@@ -53,7 +53,7 @@ def test_tags_of_several_vms_are_changed(lab: Path) -> None:
         assert "database" not in vms[name].tags
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_values_are_parsed_as_the_expected_type(lab: Path) -> None:
     """A list, a name that looks like a number, a number, and tables as in a scenario."""
     assert main(["ask", str(lab), "set-owners", "vm=SQL02", "possible_owners=HV01, HV02"]) == 0
@@ -70,7 +70,7 @@ def test_values_are_parsed_as_the_expected_type(lab: Path) -> None:
     assert after.vms["12"].vcpus == 3
 
 
-@pytest.mark.quick_cases("*where true or false is expected", "*'san' is missing")
+@pytest.mark.slow(but=["*where true or false is expected", "*'san' is missing"])
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
@@ -95,7 +95,7 @@ def test_invalid_arguments_give_one_error_and_change_nothing(
     assert lab.read_bytes() == before
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_refusal_by_an_affinity_rule_names_the_key_that_ignores_it(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

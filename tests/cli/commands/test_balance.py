@@ -37,7 +37,7 @@ def test_plan_is_not_applied_by_default(lab: Path, capsys: pytest.CaptureFixture
     assert lab.read_bytes() == before
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_applied_plan_is_stored_in_the_lab(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     made = balance_json(capsys, "balance", str(lab), "--apply")
     outcomes = made["outcomes"]

@@ -24,7 +24,7 @@ def _readings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         Path(name).write_text(json.dumps(inventory(*vms, collected=f"2026-0{month}-01T08:00:00+00:00")), "utf-8")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_json_has_dates_only_with_a_history(capsys: Capture) -> None:
     assert cli.main(["capacity", "april.json", "--json"]) == 0
     alone = json.loads(capsys.readouterr().out)
@@ -38,7 +38,7 @@ def test_json_has_dates_only_with_a_history(capsys: Capture) -> None:
     assert [option["kind"] for option in found["options"]] == ["as-it-is", "memory", "nodes", "storage"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_text_and_report_have_the_same_answer(capsys: Capture) -> None:
     assert cli.main(["capacity", "april.json", "--like", "<b>1", "--growth", "50", "--html", "out.html"]) == 0
     said, page = capsys.readouterr().out, Path("out.html").read_text("utf-8")
@@ -89,14 +89,14 @@ def test_answer_is_flushed_before_the_options_and_outlasts_ctrl_c(
     assert not Path("out.html").exists()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_parts_of_the_text_add_up_to_the_whole_result(capsys: Capture) -> None:
     assert cli.main(["capacity", "april.json", "--growth", "50"]) == 0
     whole = Lab.load("april.json").capacity(growth=50)
     assert capsys.readouterr().out.splitlines() == [*repr(whole).splitlines(), "", *whole.rests_on]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_watcher_cancels() -> None:
     with pytest.raises(LabError, match="canceled"):
         Lab.load("april.json").capacity(watch=lambda share: share < 0.3)

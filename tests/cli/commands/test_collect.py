@@ -51,7 +51,7 @@ def test_what_to_measure_is_passed_to_the_collector(office: Path, options: list[
     assert (office / "arguments").read_text(encoding="utf-8").endswith(f" -Force{passed}\n")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_anonymized_output_has_its_key_file_next_to_it(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["collect", "OFFICE", "-o", "shared.json", "--anonymize"]) == 0
     assert "shared.key.json. Don't share this file." in capsys.readouterr().out
@@ -66,7 +66,7 @@ def test_anonymized_output_has_its_key_file_next_to_it(office: Path, capsys: pyt
     assert (office / "shared.json").read_text(encoding="utf-8") == text
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_newer_inventory_reports_changes_since_a_lab(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["inventory", "bin/cluster.json", "-o", "old.hvlab"]) == 0
     newer: Any = json.loads((office / "bin" / "cluster.json").read_text(encoding="utf-8"))

@@ -52,7 +52,7 @@ def test_outlier_is_marked_and_fails_in_strict_mode(tmp_path: Path, capsys: pyte
     assert cli.main(["compare-measured", str(path), "--strict"]) == 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_runs_without_any_measurement_are_forecast(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "plain.csv"
     path.write_text(f"{HEADS}\nplain,256,125,300,64,10\n")

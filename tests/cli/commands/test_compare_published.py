@@ -35,7 +35,7 @@ def _assert_readme_has_the_figures(rows: list[dict]) -> None:
     assert f"to the only {len(copies)} published times" in readme
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_shipped_rows_give_the_figures_of_the_guide_and_the_readme(capsys) -> None:
     assert cli.main(["compare-measured", "--json", "--strict"]) == 0
     output = json.loads(capsys.readouterr().out)
@@ -88,7 +88,7 @@ def test_row_that_cannot_be_run_says_why(tmp_path: Path, capsys, row: str, why: 
     assert why in printed.out.partition("X1 wasn't run.")[2]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "row",
     ["X1,save,duration,9,2019,4,,", "X1,restore,duration,9,2019,4,,", "X1,boot,duration,45,2019,4,,"],

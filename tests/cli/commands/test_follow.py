@@ -85,7 +85,7 @@ def migration(source: SteppedSource) -> None:
         source.read(10)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_practice_prints_a_line_that_says_it_is_simulated(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "practice.hvrec"
     assert main(["follow", "--practice", "--seconds", "0", "--json", "--record", str(path)]) == 0
@@ -112,7 +112,7 @@ def test_text_tells_a_migration(followed: Followed) -> None:
     assert "Live migration of SQL01 to HV02 took 23 s" in lines[2]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_json_has_each_reading_and_the_end_of_a_task(followed: Followed) -> None:
     readings = [json.loads(line) for line in followed(migration, "--json")[1]]
     tasks = [task for reading in readings for task in reading["tasks"]]
@@ -126,7 +126,7 @@ def test_json_has_each_reading_and_the_end_of_a_task(followed: Followed) -> None
     assert 0 < tasks[-1]["blackout_seconds"] < 20 < tasks[-1]["seconds"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nothing_stale_is_printed_when_the_connection_is_lost(followed: Followed) -> None:
     def story(source: SteppedSource) -> None:
         source.simulated.apply(LiveMigrate(SQL01, HV02))
@@ -175,7 +175,7 @@ def test_computer_without_powershell_is_told_what_works(
     assert not list(tmp_path.glob("office*"))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_full_disk_is_reported_once_and_the_cluster_is_still_followed(
     followed: Followed, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -215,7 +215,7 @@ def test_bad_input_gets_a_sentence(
     assert words in output.err
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows can't send Ctrl+C to one process")
 def test_lines_come_at_once_and_ctrl_c_keeps_the_recording(tmp_path: Path) -> None:
     path = tmp_path / "practice.hvrec"
@@ -229,9 +229,8 @@ def test_lines_come_at_once_and_ctrl_c_keeps_the_recording(tmp_path: Path) -> No
     Recording.open(path).close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_short_recording_still_gets_the_settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, path = CountedCluster(tmp_path, 1, 2), tmp_path / "large.hvrec"
     monkeypatch.setattr(follow, "source_of", lambda _: cluster.source())
@@ -242,7 +241,7 @@ def test_short_recording_still_gets_the_settings(tmp_path: Path, monkeypatch: py
     assert record.nodes[0].root_reserve_bytes == 16 * 2**30
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("refuses", [False, True])
 def test_notify_mails_an_alert_or_fails(followed: Followed, tmp_path: Path, monkeypatch, refuses: bool) -> None:
     def crash(source: SteppedSource) -> None:

@@ -27,7 +27,7 @@ def _json(capsys: Capture, *arguments: str, code: int) -> Any:
     return json.loads(capsys.readouterr().out)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_text_begins_with_the_answer_and_only_strict_fails(capsys: Capture) -> None:
     assert cli.main(["health", "november.json"]) == 0
     said = capsys.readouterr().out
@@ -38,7 +38,7 @@ def test_text_begins_with_the_answer_and_only_strict_fails(capsys: Capture) -> N
     assert cli.main(["health", "october.json", "--strict"]) == 0
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_json_has_the_findings_and_the_report_is_written_too(capsys: Capture) -> None:
     told = _json(capsys, "november.json", "--html", "out.html", code=1)
     first = told["findings"][0]
@@ -49,7 +49,7 @@ def test_json_has_the_findings_and_the_report_is_written_too(capsys: Capture) ->
     assert "The cluster was read on 25 November 2026 at 08:00." in page
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_since_names_the_findings_that_came_and_went(capsys: Capture) -> None:
     told = _json(capsys, "november.json", "--since", "october.json", code=1)
     (new,) = [finding["title"] for finding in told["findings"] if finding["is_new"]]
@@ -62,7 +62,7 @@ def test_since_names_the_findings_that_came_and_went(capsys: Capture) -> None:
     assert f"No longer found: {new}" in capsys.readouterr().out, "the lab's last reading before it counts"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_risk_accepted_in_a_lab_counts_for_a_later_inventory(capsys: Capture) -> None:
     lab = Lab.inventory("november.json")
     lab.accept_risk(ISO_KEY, "Until the setup is done")
@@ -75,7 +75,7 @@ def test_risk_accepted_in_a_lab_counts_for_a_later_inventory(capsys: Capture) ->
     assert Path("office.hvlab").read_bytes() == before
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_fix_tried_in_a_lab_does_not_hide_the_finding_of_the_real_cluster(capsys: Capture) -> None:
     lab = Lab.inventory("november.json")
     lab.fix(ISO_KEY)
@@ -85,7 +85,7 @@ def test_fix_tried_in_a_lab_does_not_hide_the_finding_of_the_real_cluster(capsys
     _json(capsys, "november.json", "--since", "office.hvlab", code=1)
 
 
-@pytest.mark.quick_cases("november.json --since nothing.json-nothing.json")
+@pytest.mark.slow(but=["november.json --since nothing.json-nothing.json"])
 @pytest.mark.parametrize(
     ("arguments", "why"),
     [

@@ -79,7 +79,7 @@ def test_look_option_describes_the_export(folder: Path, capsys: pytest.CaptureFi
     assert "  error      data.vhd of VM00 is missing. Copy its file back" in capsys.readouterr().out
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_several_clones_are_imported_in_one_command(
     lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -101,7 +101,7 @@ def test_several_clones_are_imported_in_one_command(
     assert verify(lab).agrees
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_deleted_vm_is_restored(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run("import", folder, lab, "--restore") == 2
     assert "already has the unique ID" in capsys.readouterr().err
@@ -113,7 +113,7 @@ def test_deleted_vm_is_restored(lab: Path, folder: Path, capsys: pytest.CaptureF
     assert (vm.guid, vm.name, vm.adapters, vm.owner) == (before.guid, before.name, before.adapters, NodeId(1))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "vm.ovf").write_text(ovf_text(), encoding="utf-8")
     assert run("import", tmp_path / "vm.ovf", lab, "--network", "bridged=", "--generalised") == 0
@@ -126,7 +126,7 @@ def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, caps
     assert names["SQL01"].disks[0].local_node == names["SQL01"].owner
 
 
-@pytest.mark.quick_cases("words0-Enter the lab to import into")
+@pytest.mark.slow(but=["words0-Enter the lab to import into"])
 @pytest.mark.parametrize(
     ("words", "sentence"),
     [
@@ -180,7 +180,7 @@ def test_vm_that_is_not_off_is_not_exported(lab: Path, tmp_path: Path, capsys: p
     assert len(output) == 3
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_interrupt_cancels_the_command(
     lab: Path, folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -232,7 +232,7 @@ main(words)
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 @pytest.mark.parametrize("moment", ["before", "asked", "under way", "written"])
 def test_command_is_killed_midway(lab: Path, folder: Path, moment: str) -> None:
@@ -260,7 +260,7 @@ def check_lab(lab: Path, *, is_there: bool) -> None:
     assert verify(lab).agrees
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["vhd", "vhdx"])
 def test_drive_without_sparse_files_gives_a_warning_and_dynamic_disks_fit(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, ending: str

@@ -67,7 +67,7 @@ def test_lab_file_is_told_on_its_own_clock(capsys):
     assert Path("night.hvlab").read_bytes() == before
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_inventory_is_told_from_its_logs_and_isnt_quiet_without_them(crash, capsys):
     record, collected = crash.simulated.world.cluster.record(), datetime.fromisoformat("2026-11-02T10:09+01:00")
     with Recording.open(crash.path) as recording:
@@ -78,7 +78,7 @@ def test_inventory_is_told_from_its_logs_and_isnt_quiet_without_them(crash, caps
     assert told(capsys, "plain.json")["summary"].startswith("It isn't known what happened")
 
 
-@pytest.mark.quick_cases("1d-1min")
+@pytest.mark.slow(but=["1d-1min"])
 @pytest.mark.parametrize(
     ("earlier", "later"),
     [
@@ -133,7 +133,7 @@ def test_time_before_the_beginning_of_the_file_isnt_called_quiet(capsys):
     assert (unread["began"], unread["ended"]) == ("2026-01-01T00:00:00+00:00", answer["read"]["began"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_events_of_patch_nights_lie_in_the_period_and_rule_out_no_failure(capsys):
     answer = told(capsys, "inherited-cluster", "--html", "out.html")
     assert answer["read"]["began"] == answer["maintenance"][0]["began"] == answer["not_read"][0]["began"]
@@ -141,7 +141,7 @@ def test_events_of_patch_nights_lie_in_the_period_and_rule_out_no_failure(capsys
     assert "known whether anything failed" in Path("out.html").read_text(encoding="utf-8")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_bad_night_has_its_repeats_gathered_except_in_json(capsys):
     night = str(shipped_file(f"samples/{BAD_NIGHT_FILE}"))
     values = told(capsys, night, "--html", "night.html")
@@ -156,7 +156,7 @@ def test_bad_night_has_its_repeats_gathered_except_in_json(capsys):
     assert "Simulated" not in report
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_report_of_a_lab_says_that_it_is_simulated(capsys):
     told(capsys, "small-business", "--html", "lab.html")
     report = Path("lab.html").read_text(encoding="utf-8")
@@ -164,7 +164,7 @@ def test_report_of_a_lab_says_that_it_is_simulated(capsys):
     assert "Times are on the lab" in report
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_night_is_not_green_beside_a_failed_vm_that_no_event_explains(capsys):
     inventory = json.loads(shipped_file(f"samples/{BAD_NIGHT_FILE}").read_text(encoding="utf-8"))
     for log in inventory["incidentLogs"]:

@@ -7,8 +7,9 @@ import pytest
 
 from hvgui import Lab, cli
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 @pytest.mark.parametrize(("sample", "is_counted"), [("small-business-2", True), ("inherited-cluster", False)])
 def test_lost_connections_are_only_counted_if_they_are_known(
     sample: str, is_counted: bool, tmp_path: Path, capsys: pytest.CaptureFixture[str]

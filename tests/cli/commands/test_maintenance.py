@@ -65,7 +65,7 @@ def test_plan_is_printed_and_saved_without_changing_the_lab(lab: str, tmp_path: 
     assert Path(lab).read_bytes() == before
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_arguments_of_a_way_out_make_the_plan_fit(lab: str, capsys: Said) -> None:
     code, found = planned(capsys, lab, *QUICK, "--end", "00:20", "--nodes", "NODE2,node3")
     assert (code, found["fits_window"], [node["name"] for node in found["nodes"]]) == (1, False, ["NODE2", "NODE3"])
@@ -75,7 +75,7 @@ def test_arguments_of_a_way_out_make_the_plan_fit(lab: str, capsys: Said) -> Non
     assert (code, better["fits_window"], better["options"]) == (0, True, late["ways_out"][0]["options"])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_that_cannot_work_has_no_duration_and_no_runbook(lab: str, tmp_path: Path, capsys: Said) -> None:
     code = main(["maintenance", lab, *QUICK, "--protect", TIED, "--runbook", str(tmp_path / "a.ps1"), "--json"])
     said = capsys.readouterr()
@@ -85,7 +85,7 @@ def test_plan_that_cannot_work_has_no_duration_and_no_runbook(lab: str, tmp_path
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_transcript_supplies_only_the_times_that_it_knows(lab: str, tmp_path: Path, capsys: Said) -> None:
     (tmp_path / "night.txt").write_text(TRANSCRIPT, encoding="utf-16")
     arguments = (lab, *QUICK, "--nodes", "NODE3", "--transcript", str(tmp_path / "night.txt"))
@@ -154,7 +154,7 @@ def test_every_choice_has_an_option_and_an_argument() -> None:
     assert parsed["upgrade"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rehearsal_in_python_does_what_the_plan_said(tmp_path: Path) -> None:
     lab = small_lab()
     blocked = lab.plan_maintenance(start="00:10", unmovable="stop-plan", move_back=False, seeds=1)
@@ -179,7 +179,7 @@ def test_rehearsal_in_python_does_what_the_plan_said(tmp_path: Path) -> None:
     assert plan.runbook().seconds == pytest.approx(plan.duration_seconds)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_runbook_is_that_of_the_plan_without_its_simulated_failure() -> None:
     options = MaintenanceOptions(start="00:10", nodes=["NODE2", "NODE3"])
     tried = small_lab().plan_maintenance(seeds=1, **(options | {"stays_down": ["NODE2"]}))
@@ -187,7 +187,7 @@ def test_runbook_is_that_of_the_plan_without_its_simulated_failure() -> None:
     assert tried.runbook() == small_lab().plan_maintenance(seeds=1, **options).runbook()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_ejects_an_iso_instead_of_leaving_out_its_node() -> None:
     held = replace(guest(0, 0), dvd=DvdImage(r"C:\ISO\setup.iso", node=NodeId(0)))
     plan = Lab(small_record((held, guest(1, 1)), 3, PROFILES["2022"])).plan_maintenance(start="00:10", seeds=1)
@@ -200,14 +200,14 @@ def test_plan_ejects_an_iso_instead_of_leaving_out_its_node() -> None:
     assert f"DVD drive of {held.name}" in ejecting.report()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_names_the_fix_of_health_for_a_vm_that_cannot_move(capsys: Said, lab: str) -> None:
     _, plan = planned(capsys, lab, *QUICK)
     finding = next(finding for finding in plan["findings"] if finding["kind"] == "downtime")
     assert [cause["fix"] for cause in finding["fixes"]] == ["Make all nodes its possible owners."]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_large_cluster_tells_its_first_night_before_the_answer(lab: str, capsys: Said, monkeypatch) -> None:
     monkeypatch.setattr("hvgui.cli.commands.maintenance._SLOW_FROM_VMS", 2)
     main(["maintenance", lab, *QUICK, "--json"])

@@ -23,8 +23,7 @@ def file(number: str) -> Path:
     return found
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("01---nodes 2 --memory 32GB-right0")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "options", "right"),
     [
@@ -68,7 +67,7 @@ def test_table_is_read_correctly_and_text_and_json_agree(
     assert ("for the assumed nodes" in said) == (plan["nodes_assumed"] and plan["survives_one"])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unused_columns_and_questions_are_reported_and_answered(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -67,7 +67,7 @@ _PLANS = st.builds(
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(40, 100))
 @given(_PLANS)
 def test_generated_command_reproduces_its_plan(plan: LabPlan) -> None:

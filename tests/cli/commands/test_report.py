@@ -51,7 +51,7 @@ def fill(mornings: Mornings, name: str, share: float) -> None:
     cluster.put(replace(volume, used_bytes=round(share * volume.size_bytes)))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_thirty_mornings_tell_each_event_once(tmp_path: Path, monkeypatch, capsys) -> None:
     mornings = Mornings(tmp_path, monkeypatch, capsys, short_or_long(few_vms, practice_record)())
     simulated = mornings.simulated
@@ -99,7 +99,7 @@ def test_thirty_mornings_tell_each_event_once(tmp_path: Path, monkeypatch, capsy
     assert sum(1 + len(line) // PHONE_COLUMNS for line in text.splitlines()) <= PHONE_LINES, text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cluster_that_is_not_read_is_the_news_every_time(mornings: Mornings, mail: MailServer) -> None:
     mornings.report()
     mornings.simulated.is_connected = False
@@ -113,7 +113,7 @@ def test_cluster_that_is_not_read_is_the_news_every_time(mornings: Mornings, mai
     assert NO_ANSWER.replace("'", "&#39;") in mail.page()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["collector", "nodes"])
 def test_half_a_reading_shows_no_old_verdict(mornings: Mornings, fault: str) -> None:
     class Ailing(LoggedSource):
@@ -133,7 +133,7 @@ def test_half_a_reading_shows_no_old_verdict(mornings: Mornings, fault: str) -> 
     assert (report["answer"], report["volumes"]) == ("PRACTICE couldn't be read", [])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_night_without_logs_is_not_quiet(mornings: Mornings, monkeypatch: pytest.MonkeyPatch) -> None:
     mornings.report()
     mornings.next_morning()
@@ -145,7 +145,7 @@ def test_night_without_logs_is_not_quiet(mornings: Mornings, monkeypatch: pytest
     assert report["rating"] != "good"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_node_that_stays_down_is_new_once_and_so_is_its_return(mornings: Mornings) -> None:
     mornings.report()
     mornings.crash(0, comes_back=False)
@@ -162,7 +162,7 @@ def test_node_that_stays_down_is_new_once_and_so_is_its_return(mornings: Morning
     assert [line["text"] for line in told[2]["gone"]] == ["HV01 is down."]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_finding_is_new_once_and_only_fails_with_strict(mornings: Mornings, tmp_path: Path) -> None:
     mornings.report()
     mornings.next_morning()
@@ -184,7 +184,7 @@ def test_finding_is_new_once_and_only_fails_with_strict(mornings: Mornings, tmp_
     assert mornings.run("--risks", tmp_path / "other.hvlab") == (2, "")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_each_address_gets_the_news_that_it_has_missed(mornings: Mornings, mail: MailServer, tmp_path: Path) -> None:
     notify = ("--notify", mornings.addresses, "--only-news")
     with WebServer().running() as web:
@@ -209,7 +209,7 @@ def test_each_address_gets_the_news_that_it_has_missed(mornings: Mornings, mail:
         assert sys.platform == "win32" or not path.stat().st_mode & 0o077
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_report_uses_a_follower_until_its_polls_stop(mornings: Mornings) -> None:
     followed = LoggedSource(mornings.simulated)
     session = FollowedSession(followed, mornings.recording, listener=lambda _: None)
@@ -229,7 +229,7 @@ def test_report_uses_a_follower_until_its_polls_stop(mornings: Mornings) -> None
         session.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_follower_waits_for_a_report_and_keeps_its_clock(mornings: Mornings) -> None:
     followed = LoggedSource(mornings.simulated)
     session = FollowedSession(followed, mornings.recording, listener=lambda _: None)
@@ -252,7 +252,7 @@ def test_follower_waits_for_a_report_and_keeps_its_clock(mornings: Mornings) -> 
         assert recording.last_ms == mornings.simulated.now_ms
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_kill_loses_neither_the_reading_nor_its_news(mornings: Mornings, mail: MailServer, tmp_path: Path) -> None:
     program = (
@@ -270,7 +270,7 @@ def test_kill_loses_neither_the_reading_nor_its_news(mornings: Mornings, mail: M
     assert mail.mails == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_names_stay_text_in_the_page(tmp_path: Path, monkeypatch, capsys) -> None:
     record = few_vms()
     record = replace(record, vms=tuple(replace(vm, name=f"<b>{vm.name}") for vm in record.vms))
@@ -284,7 +284,7 @@ def test_names_stay_text_in_the_page(tmp_path: Path, monkeypatch, capsys) -> Non
     assert "<b>" not in page
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_reading_through_powershell_waits_for_slow_logs(mornings: Mornings, monkeypatch: pytest.MonkeyPatch) -> None:
     scripted = ScriptedCluster(mornings.simulated)
     scripted.delay_ms = lambda question: 40_000 * (question.part is Part.EVENTS)
@@ -304,7 +304,7 @@ def test_reading_through_powershell_waits_for_slow_logs(mornings: Mornings, monk
         assert len({excerpt.node for excerpt in recording.log_excerpts()}) == 4
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_host_has_drives_and_no_question_on_nodes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     *_, night, host = save_inherited_inventories(tmp_path, overwrite=False)
     assert main(["report", str(host), "--json"]) == 0
@@ -314,7 +314,7 @@ def test_host_has_drives_and_no_question_on_nodes(tmp_path: Path, capsys: pytest
     assert "VMs were down" in capsys.readouterr().out.splitlines()[0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_old_inventory_says_its_date_in_the_answer(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["report", "inherited-cluster", "--strict"]) == 1
     text = capsys.readouterr().out
@@ -343,7 +343,7 @@ def test_bad_input_gets_a_sentence(arguments: str, why: str, tmp_path: Path, mon
     assert not [path for path in tmp_path.iterdir() if path.is_file()]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_first_line_keeps_the_time_left_when_the_trend_has_caught_up(mornings: Mornings) -> None:
     fill(mornings, "Volume4", 0.3)
     for share in (0.2, 0.2, 0.2, 0.2, 0.45, 0.45, 0.45, 0.53, 0.61, 0.69, 0.77, 0.85, 0.93):

@@ -17,6 +17,8 @@ from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from tests.harness.long_form import short_or_long
 from tests.harness.real_cluster.mornings import Mornings, few_vms
 
+pytestmark = pytest.mark.slow
+
 BUSY_DAYS, CALM_DAYS, QUIET_DAYS = 20, 3, 7
 """Each month has days with events, a few in which everything is mended, and then a quiet week."""
 USUAL_SHARE, FULL_SHARE = 0.3, 0.9
@@ -128,7 +130,6 @@ def named_in(line: dict) -> set[tuple[str, str]]:
     return {(what, name) for name in re.findall(r"[\w-]+", f"{line['text']} {line['detail']}")}
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(short_or_long(1, 6)))
 def test_whoever_reads_the_news_knows_what_is_wrong(seed: int, tmp_path: Path, monkeypatch, capsys) -> None:
     mornings = Mornings(tmp_path, monkeypatch, capsys, few_vms(10))

@@ -22,7 +22,7 @@ from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.health.risks import accept
 from hvgui.shipped import shipped_file
 
-pytestmark = pytest.mark.extended
+pytestmark = pytest.mark.slow
 
 
 class Timer:

@@ -36,7 +36,7 @@ def test_output_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: 
     assert len(record_of(out).vms) == 36
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pool_is_planned_on_the_fewest_nodes(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "plan.hvlab"
     command = ["inventory", str(export), "-o", str(out), "--storage", "direct", "--memory", "1TB", "--force"]
@@ -50,7 +50,7 @@ def test_pool_is_planned_on_the_fewest_nodes(export: Path, tmp_path: Path, capsy
     assert (pool["drives"], pool["reserve_bytes"], pool["usable_bytes"]) == (12, 0, 11_404_800_000_000)
 
 
-@pytest.mark.quick_cases("more5-has 1 to 64 nodes, not 99")
+@pytest.mark.slow(but=["more5-has 1 to 64 nodes, not 99"])
 @pytest.mark.parametrize(
     ("more", "words"),
     [
@@ -79,7 +79,7 @@ def test_unknown_headings_are_chosen_by_option(tmp_path: Path, capsys: pytest.Ca
     assert [(vm.name, vm.vcpus) for vm in record_of(out).vms] == [("A", 2), ("B", 3)]
 
 
-@pytest.mark.quick_cases("First,Second-more1-unknown")
+@pytest.mark.slow(but=["First,Second-more1-unknown"])
 @pytest.mark.parametrize(
     ("headings", "more", "answer"),
     [
@@ -104,7 +104,7 @@ def test_storage_is_only_enough_if_all_disks_were_read(
     assert (output["assessment"]["rating"] == "good") is (answer == "yes")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_omissions_and_assumptions_are_reported_also_by_what_if(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

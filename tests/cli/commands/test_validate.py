@@ -67,7 +67,7 @@ def test_report_is_written_atomically_and_overwrites_nothing_without_asking(
     assert [one.name for one in tmp_path.iterdir()] == ["report.html"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_inventory_is_validated_too(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     write_inventory(sample("small-business"), tmp_path / "ours.json")
     assert cli.main(["validate", str(tmp_path / "ours.json")]) == 0

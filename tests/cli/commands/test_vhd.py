@@ -15,7 +15,7 @@ def run(*words: object) -> int:
     return main(["vhd", *map(str, words)])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_create_inspect_merge_and_check(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     base, child, whole = tmp_path / "base.vhd", tmp_path / "child.avhd", tmp_path / "whole.vhd"
     assert run("create", base, "--type", "dynamic", "--size", "100GiB") == 0
@@ -128,7 +128,7 @@ def _family(folder: Path, ending: str) -> None:
             assert run("create", folder / f"{child}{ending}", *options) == 0
 
 
-@pytest.mark.quick_cases("expand-.vhd")
+@pytest.mark.slow(but=["expand-.vhd"])
 @pytest.mark.parametrize("ending", [".vhd", ".vhdx"])
 @pytest.mark.parametrize(
     "command",
@@ -181,7 +181,7 @@ def test_renamed_or_damaged_parent_is_protected_too(tmp_path: Path) -> None:
     assert run("create", damaged, "--size", "8 MB", "--force") == 2
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [".vhd", ".vhdx"])
 def test_middle_disk_is_only_merged_if_the_user_insists_and_the_named_command_repairs_the_chain(
     ending: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -23,7 +23,7 @@ def command(number: str, folder: Path, options: str = "") -> list[str]:
     return ["inventory", str(file), "-o", str(folder / "plan.hvlab"), "--force", *options.split()]
 
 
-@pytest.mark.quick_cases("01---nodes 2 --memory 64GB-right0")
+@pytest.mark.slow(but=["01---nodes 2 --memory 64GB-right0"])
 @pytest.mark.parametrize(
     ("number", "options", "right"),
     [
@@ -81,7 +81,7 @@ def test_file_or_option_is_refused_with_the_reason(
     assert not (tmp_path / "plan.hvlab").exists()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_totals_come_first_and_the_question_that_decides_is_named(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

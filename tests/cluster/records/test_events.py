@@ -33,7 +33,7 @@ def codes_of_the_engine() -> set[str]:
 
 
 @pytest.mark.checklist
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_event_is_explained() -> None:
     told = codes_of_the_engine() | {code for code, _, _ in CHANGE_EVENTS.values()}
     told |= {UNKNOWN_END, SWITCH_LEARNED, SURPLUS_TAKEN}

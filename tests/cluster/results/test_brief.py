@@ -36,7 +36,7 @@ def test_sentence_is_the_worst_reason_however_the_answer_was_put_together(own, f
     assert sorted(brief.text.splitlines()) == sorted(remark.text for remark in said)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(RATINGS, st.lists(RATINGS, max_size=4))
 def test_friendly_sentence_never_takes_the_color_of_a_worse_verdict(rating, others):
     verdict, remarks = Remark(rating, "The verdict.", "", NO_SUBJECT), remarks_with(others, "Remark")

@@ -17,7 +17,7 @@ def test_range_has_round_figures(low: float, high: float, text: str) -> None:
     assert format_time_range(low, high) == text
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.floats(0, 1e6), st.floats(1.2, 100))
 def test_written_range_includes_both_ends(low: float, factor: float) -> None:
     high = low * factor + 2

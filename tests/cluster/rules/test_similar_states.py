@@ -180,7 +180,7 @@ def _answers(cluster: Cluster) -> list:
     return [by_node, FailureVerdicts(cluster).of_each_node, quick_findings(cluster, 0)]
 
 
-@pytest.mark.quick_cases("1", "2")
+@pytest.mark.slow(but=["1", "2"])
 @pytest.mark.parametrize("seed", range(60))
 def test_answers_after_edits_of_disks_are_those_of_a_new_cluster(seed: int) -> None:
     dice, record = Random(seed), tight_cluster(seed)
@@ -211,7 +211,7 @@ def _after_any_change(dice: Random, cluster: Cluster) -> Cluster:
     return change(cluster.fork(), dice.choice(records))
 
 
-@pytest.mark.quick_cases("1", "2")
+@pytest.mark.slow(but=["1", "2"])
 @pytest.mark.parametrize("seed", range(30))
 def test_ties_and_findings_after_any_changes_are_those_of_a_new_cluster(seed: int) -> None:
     dice, cluster = Random(seed), Cluster(tight_cluster(seed))

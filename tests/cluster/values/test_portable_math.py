@@ -42,7 +42,7 @@ def test_power_multiplies():
     assert (power(0.5, 0), power(0.5, 3)) == (1.0, 0.125)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_simulation_calls_no_function_whose_last_bit_depends_on_the_system():
     names = r"(a?cosh?|a?sinh?|a?tanh?|arc\w+|exp|exp2|expm1|log|log1p|log2|log10|pow|power|hypot|erf|cbrt|dot|interp)"
     calls = re.compile(rf"\b(math|np)\.{names}\(|^from math import .*\b{names}\b", re.MULTILINE)

@@ -75,7 +75,7 @@ def answers(path: Path) -> list[object]:
     return found
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("plain", INVENTORIES, ids=lambda path: path.stem)
 def test_cluster_is_the_same_when_its_vms_have_long_paths(plain: Path, tmp_path: Path) -> None:
     inventory = msgspec.json.decode(plain.read_text("utf-8-sig"))

@@ -30,7 +30,7 @@ def no_worse(cluster: HbalCluster, verdict: HbalResult, most_moves: int | None) 
     assert int((place.owner != of.owner).sum()) <= verdict.moves
 
 
-@pytest.mark.quick_cases("2")
+@pytest.mark.slow(but=["2"])
 @pytest.mark.skipif(HBAL is None, reason="hbal (Debian's ganeti-htools) is not installed")
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_ten_node_plans_compare_with_hbal(seed: int, tmp_path: Path) -> None:
@@ -44,7 +44,7 @@ def recorded() -> list[dict[str, str]]:
         return list(csv.DictReader(file))
 
 
-@pytest.mark.quick_cases("10x120-1")
+@pytest.mark.slow(but=["10x120-1"])
 @pytest.mark.parametrize("row", recorded(), ids=lambda row: f"{row['nodes']}x{row['vms']}-{row['seed']}")
 def test_large_plans_compare_with_recorded_hbal_results(row: dict[str, str]) -> None:
     verdict = HbalResult(float(row["before"]), float(row["after"]), int(row["moves"]))

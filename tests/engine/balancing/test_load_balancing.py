@@ -304,10 +304,9 @@ def random_watch(dice: Random, aggressiveness: int) -> LoadWatch:
     return LoadWatch(WatchMode.AUTOMATIC, aggressiveness, dice.choice((60, 90, 300)), None, None, *limits, hysteresis)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(2, 4), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.integers(0, 2**32 - 1), st.integers(1, 5))
-@pytest.mark.release
 def test_at_steady_load_nothing_is_ever_moved_twice(seed: int, aggressiveness: int) -> None:
     dice = Random(seed)
     nodes = dice.randint(2, 4)
@@ -333,7 +332,7 @@ def overload_seconds(record: ClusterRecord, watch: LoadWatch | None, seconds: in
     return [LOOK_SECONDS * int(looks) for looks in (wanted_shares(record, watch, seconds) > limit).sum(axis=0)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_balancing_shortens_overloads_on_every_node_under_random_load(seed: int) -> None:
     dice = Random(seed)
@@ -380,7 +379,7 @@ def overloaded_windows(shares: NDArray[np.float64], limit: float) -> NDArray[np.
     return found
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", short_or_long([100, 107], [100, 107, 113, 117]))
 def test_balancing_a_crowded_cluster_reduces_the_worst_overload(seed: int) -> None:
     """Bursts use 70 % of all processors, so any node that receives a VM sometimes exceeds the limit, too."""

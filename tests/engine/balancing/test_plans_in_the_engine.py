@@ -43,7 +43,7 @@ def run_plan(record: ClusterRecord, made: BalancePlan) -> Lab:
     return lab
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @PATIENT
 @given(SEEDS)
 def test_every_plan_step_is_possible(seed: int) -> None:
@@ -56,7 +56,7 @@ def test_every_plan_step_is_possible(seed: int) -> None:
         assert plan_of(record, Wish(policy=policy)) == made
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @PATIENT
 @given(SEEDS)
 @example(815)  # separates two VMs, which costs balance

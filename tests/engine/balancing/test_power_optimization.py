@@ -70,7 +70,7 @@ def running(lab: Lab) -> bool:
     return all(vm.state is VmState.RUNNING for vm in lab.world.cluster.vms.values())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     lab = saving(quiet())
     lab.until(59.0)
@@ -90,7 +90,7 @@ def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     assert off(lab) == [node], "five nodes: one, as System Center has it"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "most"), [(4, 0), (6, 1), (7, 2)])
 def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, most: int) -> None:
     lab = saving(quiet(nodes))
@@ -98,7 +98,7 @@ def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, m
     assert len(off(lab)) == most
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["2008 R2 SP1", "2012 R2"])
 @pytest.mark.parametrize("nodes", [3, 6])
 def test_quorum_survives_one_more_failure_regardless_of_settings(nodes: int, profile: str) -> None:
@@ -116,7 +116,7 @@ def test_quorum_survives_one_more_failure_regardless_of_settings(nodes: int, pro
     assert quorum_status(lab.world.cluster).active
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
     lab = saving(quiet(), replace(with_power(from_hour=1.0, until_hour=3.0), window_seconds=300))
     lab.until(HOUR - 1.0)
@@ -136,7 +136,7 @@ def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
     assert len(off(lab)) == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_fits_nowhere_else_keeps_its_node_on() -> None:
     """The nodes that stay on must keep N-1 capacity."""
     lab = saving(lab_record(*(small(number, number, 20) for number in range(5)), nodes=5))
@@ -177,7 +177,7 @@ def overloaded_seconds(lab: Lab, until: float, limit: float) -> int:
     return found
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("period_hours", [1.5, 2.0])
 def test_node_is_powered_on_before_the_load_reaches_a_limit(period_hours: float) -> None:
     curve = LoadCurve(CurveKind.DAILY, level=0.38, swing=0.36, period_seconds=period_hours * HOUR, noise=0.1)
@@ -190,7 +190,7 @@ def test_node_is_powered_on_before_the_load_reaches_a_limit(period_hours: float)
     assert len(event_messages(lab, "power-on")) <= 2 * 2 * 2
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_crash_powers_the_spare_node_back_on() -> None:
     lab = saving(quiet())
     lab.until(900.0)
@@ -206,7 +206,7 @@ def test_crash_powers_the_spare_node_back_on() -> None:
     assert lab.world.cluster.nodes[other].state is NodeState.DOWN, "who has failed is never switched on"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unplaced_vms_power_the_node_back_on_within_its_boot_time() -> None:
     vms = [small(number, number, 12) for number in range(5)]
     lab = saving(lab_record(*vms, nodes=5))
@@ -222,7 +222,7 @@ def test_unplaced_vms_power_the_node_back_on_within_its_boot_time() -> None:
     assert running(lab)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_manually_started_node_stays_on_until_the_next_window() -> None:
     lab = saving(quiet(), with_power(from_hour=0.0, until_hour=2.0))
     lab.until(900.0)
@@ -236,7 +236,7 @@ def test_manually_started_node_stays_on_until_the_next_window() -> None:
     assert lab.world.cluster.power.kept_on == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_manual_shutdown_is_never_undone() -> None:
     lab = saving(quiet(7))
     lab.ask(StopClusterService(NODE1))
@@ -247,7 +247,7 @@ def test_manual_shutdown_is_never_undone() -> None:
     assert not lab.world.cluster.nodes[NODE1].saves_power
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_turning_power_saving_off_restarts_all_nodes() -> None:
     lab = saving(quiet())
     lab.until(900.0)
@@ -300,7 +300,7 @@ def test_rising_load_cancels_the_power_off() -> None:
     assert lab.world.cluster.nodes[node].state is NodeState.UP
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_savings_are_counted() -> None:
     lab = saving(quiet(), with_power(node_watts=300.0, from_hour=0.0, until_hour=2.0))
     lab.until(2.5 * HOUR)
@@ -312,7 +312,7 @@ def test_savings_are_counted() -> None:
     assert saved > 0.4
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_evicted_node_is_not_powered_on_again() -> None:
     lab = saving(quiet())
     lab.until(900.0)
@@ -340,7 +340,7 @@ def test_invalid_settings_are_refused(watch: LoadWatch, code: str) -> None:
     assert [problem.code for problem in outcome.problems] == [code]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_power_saving_waits_for_automatic_mode_and_says_so() -> None:
     lab = Lab(quiet())
     outcome = lab.ask(SetLoadWatch(replace(SAVING, mode=WatchMode.MANUAL)))
@@ -354,7 +354,7 @@ def test_power_saving_waits_for_automatic_mode_and_says_so() -> None:
     assert off(lab) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_forks_and_checkpoints_continue_identically_at_every_step() -> None:
     lab = saving(quiet(6), with_power(from_hour=0.0, until_hour=1.0))
     copies: list[World] = []
@@ -376,7 +376,7 @@ def test_checkpoint_with_invalid_power_saving_state_gives_a_clear_error() -> Non
             restore(msgspec.msgpack.encode(whole | {"cluster": whole["cluster"] | {"power": power}}))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("percent", [30, 50, 52, 65])
 def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None:
     """At any constant load, nodes that received VMs stay below the limit that would turn the node on again."""
@@ -405,10 +405,9 @@ def test_node_stays_on_for_vms_that_share_a_lun() -> None:
     assert {lab.world.cluster.vms[VmId(number)].owner for number in range(2)} == {NodeId(4)}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(2, 5), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.integers(0, 2**32 - 1), st.integers(1, 5))
-@pytest.mark.release
 def test_at_steady_load_nothing_is_switched_off_and_on_again(seed: int, aggressiveness: int) -> None:
     dice = Random(seed)
     nodes = dice.randint(5, 9)

@@ -25,6 +25,8 @@ from tests.harness.engine.chaos_labs import chaos_record, needs_power, settle, v
 from tests.harness.engine.engine_world import NODE1, Lab, guest, lab_record
 from tests.harness.engine.failover_labs import PATIENT
 
+pytestmark = pytest.mark.slow
+
 SAVING = LoadWatch(
     WatchMode.AUTOMATIC, window_seconds=150, power=PowerSaving(is_on=True, rest_seconds=300, least_nodes=2)
 )
@@ -56,7 +58,6 @@ def phases() -> tuple[Lab, ...]:
     return tuple(reached)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("dead", [NODE1])
 def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
     for reached in phases():
@@ -108,7 +109,6 @@ def run_random_failures(seed: int, minutes: int) -> tuple[World, Recorder]:
     return world, sink
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(6))
 def test_power_saving_leaves_no_vm_unplaced_and_all_run_eventually(seed: int) -> None:
     """A few of the runs that `tests/bench/searches/chaos_runs.py` makes by the hundred."""
@@ -123,8 +123,6 @@ def switched_off(world: World, sink: Recorder) -> World:
     return world
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_some_chaos_runs_save_power() -> None:
     saved = [run_random_failures(seed, 30)[1].events for seed in range(6)]
     assert sum(any(event.code == "power-off" for event in events) for events in saved) >= 2

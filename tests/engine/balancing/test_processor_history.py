@@ -60,7 +60,7 @@ def _overload(world):
     _apply(world, *(SetLoad(vm, BUSY) for vm in world.cluster.vms))
 
 
-@pytest.mark.quick_cases("load")
+@pytest.mark.slow(but=["load"])
 @pytest.mark.parametrize("change", CHANGES)
 def test_average_is_that_of_the_loads_that_were_measured(change):
     world = _world()
@@ -97,7 +97,7 @@ def test_node_whose_overload_has_left_keeps_its_other_vms():
     assert "vm-balanced" not in codes
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_history_is_the_same_without_shortcuts_and_after_loading():
     worlds = [_world(), _world(shortcuts=False)]
     for world in worlds:

@@ -37,7 +37,7 @@ def best_by_brute_force(place: ChangingOwners) -> float:
     return min(found)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(SMALL)
 def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:
@@ -56,7 +56,7 @@ def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:
         assert place.score() == pytest.approx(best, abs=1e-8)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = hbal_cluster(120, 700, 5)
     whole = ChangingOwners(population_of(cluster))
@@ -68,7 +68,7 @@ def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.Mo
     assert start - dealt.score() >= 0.9 * (start - whole.score())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(SMALL, st.randoms(use_true_random=False))
 def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int, int, int], dice: object) -> None:

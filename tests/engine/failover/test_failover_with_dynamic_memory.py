@@ -153,7 +153,7 @@ def test_waiting_state_survives_fork_and_checkpoint() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(6, 12), deadline=None)
 @given(
     st.lists(st.tuples(st.integers(50, 6000), st.integers(1, 6), st.integers(0, 2)), min_size=2, max_size=9),
@@ -194,7 +194,7 @@ def test_booted_vm_releases_memory_for_the_next(memory: int) -> None:
     assert [_state(lab, number) for number in range(3)] == [VmState.RUNNING] * 3
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("makes_room", "offline_count"), [("", 0), ("makes_room = false", 2)])
 def test_2008_r2_sp1_restarts_all_vms_whose_startup_memory_fits(
     makes_room: str, offline_count: int, tmp_path: Path

@@ -144,7 +144,7 @@ def test_services_stop_without_quorum_and_the_cluster_reforms_automatically() ->
     assert {state for _, state in vm_locations(lab)} == {VmState.RUNNING}
 
 
-@pytest.mark.quick_cases("1-QuorumModel.NODE_MAJORITY")
+@pytest.mark.slow(but=["1-QuorumModel.NODE_MAJORITY"])
 @pytest.mark.parametrize("model", list(QuorumModel))
 @pytest.mark.parametrize("size", [1, 2, 3, 4])
 def test_engine_matches_the_quorum_formula_for_any_crash(model: QuorumModel, size: int) -> None:

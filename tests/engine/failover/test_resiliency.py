@@ -206,7 +206,7 @@ def test_a_quarantined_node_whose_vms_are_gone_does_not_join(settings: Resilienc
     assert violations(lab.world) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_quarantine_can_last_until_it_is_cleared() -> None:
     """`QuarantineDuration` 0xFFFFFFFF."""
     lab = lab_2022(2)

@@ -10,7 +10,8 @@ from hvgui.cluster.records.vms import VmState
 from tests.harness.clusters.spread_files import VOLUMES, do, randomly_spread
 from tests.harness.long_form import short_or_long
 
-pytestmark = [pytest.mark.parametrize("seed", range(short_or_long(4, 60))), pytest.mark.quick_cases("0")]
+_SLOW_SEEDS = [pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, short_or_long(4, 60))]
+pytestmark = pytest.mark.parametrize("seed", [0, *_SLOW_SEEDS])
 _lab = cache(randomly_spread)
 
 

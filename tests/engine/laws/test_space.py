@@ -51,7 +51,7 @@ def _folder_places(vm: VirtualMachine) -> list[object]:
     return [place_of(folder.as_file) for folder in folders_of(vm)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_images_take_their_space_once(seed: int) -> None:
     for world, after in crowded_run(seed, on_images=True).moments:
         file_bytes = bytes_of_files(world.cluster)

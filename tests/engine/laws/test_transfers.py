@@ -24,7 +24,7 @@ _SEEDS = range(short_or_long(100, 400))
 _ROUNDING = 1e-3
 
 each_cluster = pytest.mark.parametrize("seed", _SEEDS)
-quick_clusters = pytest.mark.quick_cases(*map(str, range(_QUICK_SEEDS)))
+quick_clusters = pytest.mark.slow(but=[*map(str, range(_QUICK_SEEDS))])
 
 
 def _lone_jobs(seed, count=None):
@@ -69,7 +69,7 @@ def test_no_device_carries_more_than_its_speed_for_several_jobs(seed):
             assert until_seconds >= hardware.seconds_of(carried) * (1 - _ROUNDING), kinds
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @each_cluster
 @quick_clusters
 def test_slower_hardware_or_busier_guests_never_help_and_unused_hardware_changes_nothing(seed):
@@ -146,7 +146,7 @@ def _kinds_with_flow(parent=Procedure):
         yield from _kinds_with_flow(kind)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.checklist
 def test_every_kind_of_transfer_has_a_case():
     with_laws_of_their_own = {LiveMigration.__name__}

@@ -110,7 +110,7 @@ def test_guests_lose_their_share_when_clients_leave_the_network() -> None:
     assert lab.world.guest_flows == {}
 
 
-@pytest.mark.quick_cases("1")
+@pytest.mark.slow(but=["1"])
 @pytest.mark.parametrize("seed", range(1, 11))
 def test_following_the_changed_links_finds_what_a_look_at_all_does(seed: int) -> None:
     dice = Random(seed)

@@ -22,6 +22,8 @@ from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, Lab, guest, lab_record
 from tests.harness.long_form import short_or_long
 
+pytestmark = pytest.mark.slow
+
 NAMES = st.sampled_from(("Clients", "Migration", "Lab", "VMs"))
 KINDS = st.sampled_from(SwitchKind)
 NETWORKS = st.sampled_from((None, CLIENTS, MIGRATION))
@@ -44,7 +46,6 @@ REQUESTS: st.SearchStrategy[Request] = st.one_of(
 )
 
 
-@pytest.mark.thorough
 @settings(max_examples=short_or_long(30, 60))
 @given(st.lists(st.tuples(REQUESTS, st.sampled_from((0.0, 1.0, 90.0))), min_size=4, max_size=25), st.booleans())
 def test_vms_run_only_where_their_switches_are(steps: list[tuple[Request, float]], is_for_clients: bool) -> None:

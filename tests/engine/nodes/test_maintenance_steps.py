@@ -169,7 +169,7 @@ def test_invalid_choices_are_refused(choices: dict[str, Any], code: str) -> None
     assert [one.code for one in patch(**choices).check(failover_lab().world.cluster)] == [code]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("wait", "last"),
     [(RepairWait.BEFORE_FAILBACK, [REPAIRING, RETURNING]), (RepairWait.AFTER_FAILBACK, [RETURNING, REPAIRING])],
@@ -187,7 +187,7 @@ def test_each_node_has_its_storage_repair_and_the_plan_ends_healthy(wait: Repair
     assert vm_locations(lab) == before
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("wait", RepairWait)
 def test_no_volume_of_the_hyperconverged_sample_is_ever_offline(wait: RepairWait) -> None:
     lab = Lab(sample("hyperconverged"))
@@ -301,8 +301,7 @@ def test_a_node_is_not_restarted_under_a_vm_that_was_started_on_it() -> None:
     assert lab.vm.state is RUNNING
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(32))
 def test_after_cancel_or_a_failure_in_any_step_the_plan_ends_and_everything_comes_back(seed: int) -> None:
     random, has_pool = Random(seed), seed % 4 == 0

@@ -69,7 +69,7 @@ def test_failback_warns_and_restarts_the_vm_too(tmp_path: Path) -> None:
     assert moves_of(lab, vm) == [TaskKind.MOVE, TaskKind.MOVE]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_patch_night_names_the_move_type_and_offers_live_migration(tmp_path: Path) -> None:
     lab, vm, _ = lab_with(0, tmp_path)
     plan = lab.plan_maintenance(seeds=1)

@@ -66,7 +66,7 @@ def test_random_failures_depend_only_on_the_seed() -> None:
     assert 8 <= len(nights[0]) <= 35
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_faults_occur_at_the_requested_rate() -> None:
     lab = failover_lab(nodes=4)
     lab.ask(StartChaos(60.0, (FaultKind.WITNESS, FaultKind.PATH), mended_after_seconds=5.0))
@@ -74,7 +74,7 @@ def test_faults_occur_at_the_requested_rate() -> None:
     assert lab.world.cluster.chaos.last_fault == pytest.approx(1200, rel=0.1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", Chaos().kinds_with(has_pool=False), ids=lambda kind: kind.value)
 def test_every_fault_kind_occurs_alone_and_is_repaired(kind: FaultKind) -> None:
     lab = failover_lab(nodes=4)
@@ -118,7 +118,7 @@ def test_invalid_requests_are_refused(wrong: StartChaos) -> None:
     assert blockers(wrong.check(failover_lab().world.cluster))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_forks_and_checkpoints_get_the_same_faults() -> None:
     lab = failover_lab(nodes=4)
     lab.ask(StartChaos(60.0))
@@ -132,7 +132,7 @@ def test_forks_and_checkpoints_get_the_same_faults() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_all_runnable_vms_run_after_an_hour_of_chaos(seed: int) -> None:
     """A dozen of the runs that `chaos_runs` does by the thousand."""

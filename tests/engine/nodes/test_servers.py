@@ -182,7 +182,7 @@ def scripts(of: st.SearchStrategy[Request], most: int) -> st.SearchStrategy[Scri
 # No side effects
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(scripts(busy_requests, 14), MOMENTS, st.sampled_from([3, 7, 8]))
 def test_adding_an_idle_server_does_not_affect_work_in_progress(script: Script, at: float, count: int) -> None:
@@ -229,7 +229,7 @@ def test_remaining_san_bandwidth_does_not_depend_on_idle_nodes() -> None:
         assert left[0] == left[1] < 125e6
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
     """An hour of tips, moves and nodes being turned off and on, with and without the server."""
     watch = LoadWatch(
@@ -257,7 +257,7 @@ def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
 # The world as a value
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(scripts(growing_requests, 22), st.floats(0, HORIZON_SECONDS))
 def test_growing_and_shrinking_world_forks_and_replays_exactly(script: Script, cut: float) -> None:

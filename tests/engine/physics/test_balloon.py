@@ -21,7 +21,7 @@ from hvgui.engine.physics import balloon
 NEEDS = st.lists(st.tuples(st.integers(0, 64_000), st.integers(0, 10_000)), max_size=40)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(NEEDS, st.floats(0, 1e6))
 def test_water_filling(asked: list[tuple[int, int]], room: float) -> None:
     need = np.array([one for one, _ in asked], dtype=float)

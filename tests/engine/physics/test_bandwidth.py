@@ -74,7 +74,7 @@ def networks(draw: st.DrawFn) -> tuple[list[float], Flows]:
     return capacities, flows
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(deadline=None)
 @given(networks())
 def test_allocation_matches_the_textbook_algorithm(network: tuple[list[float], Flows]) -> None:
@@ -88,7 +88,7 @@ def test_allocation_matches_the_textbook_algorithm(network: tuple[list[float], F
     assert sharing.rates == pytest.approx(expected, rel=1e-6)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(deadline=None)
 @given(networks())
 def test_solving_from_scratch_gives_the_same_result(network: tuple[list[float], Flows]) -> None:
@@ -101,7 +101,7 @@ def test_solving_from_scratch_gives_the_same_result(network: tuple[list[float], 
     assert dict(zip(flows, rates.tolist(), strict=True)) == pytest.approx(textbook(capacities, flows), rel=1e-6)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(deadline=None)
 @given(networks(), st.data())
 def test_allocation_stays_fair_after_any_change(network: tuple[list[float], Flows], data: st.DataObject) -> None:

@@ -69,7 +69,7 @@ def test_finished_video_does_not_stall() -> None:
     assert player.stalls == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(deadline=None, max_examples=60)
 @given(st.lists(st.tuples(st.integers(1, 40), st.sampled_from([0.0, 0.3, 0.9, 1.0, 1.5, 8.0])), max_size=8))
 def test_model_agrees_with_a_stepwise_player(spells: list[tuple[int, float]]) -> None:

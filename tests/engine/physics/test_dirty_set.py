@@ -39,7 +39,7 @@ def shares(spans: DirtySet) -> list[float]:
     return [share_at(spans, page + 0.5) for page in range(0, 1000)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(40, 100))
 @given(dirty_sets(), dirty_sets())
 def test_union_treats_shares_as_independent_and_stays_sorted(one: DirtySet, other: DirtySet) -> None:
@@ -49,7 +49,7 @@ def test_union_treats_shares_as_independent_and_stays_sorted(one: DirtySet, othe
     assert shares(both) == pytest.approx(expected)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(40, 100))
 @given(dirty_sets(), dirty_sets(), dirty_sets())
 def test_union_is_commutative_and_associative(one: DirtySet, two: DirtySet, three: DirtySet) -> None:
@@ -58,7 +58,7 @@ def test_union_is_commutative_and_associative(one: DirtySet, two: DirtySet, thre
     assert union(one, ()) == union((), one) == one
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(dirty_sets(), dirty_sets())
 def test_union_size_is_between_the_larger_set_and_the_sum(one: DirtySet, other: DirtySet) -> None:
     held = page_count(union(one, other))
@@ -77,7 +77,7 @@ def test_written_zero_page_costs_a_whole_page() -> None:
     assert wire_bytes(union(zeros, written)) == pytest.approx(25 * PAGE_WIRE_BYTES + 75 * 9.0)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(dirty_sets(), st.floats(0, 1000))
 def test_walk_visits_every_page_once_starting_at_the_cursor(spans: DirtySet, cursor: float) -> None:
     walk = walk_from(spans, cursor)
@@ -87,7 +87,7 @@ def test_walk_visits_every_page_once_starting_at_the_cursor(spans: DirtySet, cur
     assert shares(in_address_order(walk)) == shares(spans)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(dirty_sets(), st.floats(0, 1000), st.floats(0, 1))
 def test_sent_and_remaining_pages_add_up(spans: DirtySet, cursor: float, part: float) -> None:
     walk = walk_from(spans, cursor)

@@ -36,7 +36,7 @@ def test_random_writes_of_the_full_size_touch_two_thirds_of_the_pages() -> None:
     assert unique_random(0.0, 10.0, 100.0) == 0.0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(
     st.lists(
         st.builds(

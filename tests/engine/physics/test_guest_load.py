@@ -84,7 +84,7 @@ def test_streams_seeds_and_objects_get_independent_values() -> None:
     assert scattered.mean() == pytest.approx(0.5, abs=0.01)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(
     st.lists(st.tuples(st.integers(0, 2), st.floats(0, 8)), min_size=1, max_size=30),
     st.tuples(*[st.floats(0.5, 64)] * 3),

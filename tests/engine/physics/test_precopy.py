@@ -81,7 +81,7 @@ def expected_memory_wire_bytes(guest: GuestMemory) -> float:
     return total
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(guests, st.sampled_from([HYPER_V, PassRule(StopRule.THRESHOLD, max_passes=20)]), st.floats(20e6, 2e9))
 def test_all_nonzero_memory_is_sent(guest: GuestMemory, rule: PassRule, rate: float) -> None:
@@ -91,7 +91,7 @@ def test_all_nonzero_memory_is_sent(guest: GuestMemory, rule: PassRule, rate: fl
     assert len(outcome.log) <= rule.max_passes
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(guests, st.floats(20e6, 2e9))
 def test_pass_log_totals_add_up(guest: GuestMemory, rate: float) -> None:
@@ -105,7 +105,7 @@ def test_pass_log_totals_add_up(guest: GuestMemory, rate: float) -> None:
         assert after.set_bytes == before.rest_bytes
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(guests, st.integers(1, 12), st.floats(20e6, 1e9), st.floats(1.0, 10.0))
 def test_more_bandwidth_never_lengthens_the_same_number_of_passes(

@@ -104,7 +104,7 @@ SHAPES = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cyclic_writers_match_within_two_pages_per_pass() -> None:
     """Random guests.
 
@@ -140,7 +140,7 @@ def _largest_excess(off: Sequence[tuple[float, float]], writers: int) -> float:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @given(seed=st.integers(0, 2**32), habits=write_patterns(*WritePattern), **SHAPES)
 def test_random_writers_match_on_average(
@@ -178,7 +178,7 @@ def at_sixteen_positions(load: float, share: float, pattern: WritePattern) -> tu
     return by_model, by_twin
 
 
-@pytest.mark.quick_cases("0.2-0.5-WritePattern.CYCLIC")
+@pytest.mark.slow(but=["0.2-0.5-WritePattern.CYCLIC"])
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 @pytest.mark.parametrize(("load", "share"), [(0.2, 0.5), (0.5, 0.1), (0.6, 0.75), (0.8, 0.5), (2.0, 0.05)])
 def test_independent_twin_reaches_the_same_result(load: float, share: float, pattern: WritePattern) -> None:
@@ -190,7 +190,7 @@ def test_independent_twin_reaches_the_same_result(load: float, share: float, pat
     assert sent_by_model == pytest.approx(sent_by_twin, rel=0.03)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 def test_set_that_outruns_the_link_never_converges_in_model_or_twin(pattern: WritePattern) -> None:
     by_model, by_twin = at_sixteen_positions(2.0, 0.75, pattern)

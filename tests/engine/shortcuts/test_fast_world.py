@@ -28,7 +28,7 @@ def _after(world: World, seconds: float) -> bytes:
     return state_and_figures(world)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [2, 3, 130])
 def test_chaos_run_is_the_same_without_shortcuts(number: int) -> None:
     """`tests/bench/searches/chaos_runs.py --compare` does this for many runs. In run 130, a volume fills up."""
@@ -37,7 +37,7 @@ def test_chaos_run_is_the_same_without_shortcuts(number: int) -> None:
     assert fast.fingerprint == plain.fingerprint != ""
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_request_leaves_a_stale_cache() -> None:
     random = Random(1)
     record = small_record(tuple(replace(small_vm(vm, vm % 2), load=random_load(random, 0.5)) for vm in range(3)))

@@ -91,7 +91,7 @@ def _with_bound_vms(dice: Random, record: ClusterRecord) -> ClusterRecord:
     return replace(record, vms=tuple(map(bind, record.vms)))
 
 
-@pytest.mark.quick_cases("1", "2")
+@pytest.mark.slow(but=["1", "2"])
 @pytest.mark.parametrize("seed", range(60))
 def test_drains_and_cures_are_the_same_without_shortcuts(seed: int) -> None:
     courses = []

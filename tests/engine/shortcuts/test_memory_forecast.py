@@ -37,7 +37,7 @@ CURVES = (
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("gigabytes", "least_seconds_ahead"), [(12, 1400), (5, 1), (4, 0)])
 def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     gigabytes: int, least_seconds_ahead: int, monkeypatch: pytest.MonkeyPatch
@@ -60,7 +60,7 @@ def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     assert 1500 - len(alone) >= least_seconds_ahead
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 12), (2, 9), (3, 7), (4, 6), (5, 8)])
 def test_precomputed_memory_follows_migrations(seed: int, gigabytes: int) -> None:
     def lived(*, shortcuts: bool) -> list[object]:
@@ -83,7 +83,7 @@ def _modest_guest(number: int) -> VirtualMachine:
     return replace(dynamic_guest(number, minimum_mib=1024, owner=number % 3), load=Load(memory=demand))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("seed", "vms"), [(0, 1), (1, 2), (2, 5), (3, 30)])
 def test_postponed_averages_of_memory_equal_immediate_ones(seed: int, vms: int) -> None:
     def lived(*, shortcuts: bool) -> tuple[list[object], int]:
@@ -169,7 +169,7 @@ def test_small_lasting_rise_in_demand_is_met() -> None:
     assert assigned_mib(lab) == 1254
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 9), (2, 7), (3, 6)])
 def test_drains_with_restless_memory_are_the_same_when_seconds_are_skipped(seed: int, gigabytes: int) -> None:
     """The smaller nodes only have room for a VM once others have released memory."""

@@ -59,8 +59,7 @@ class _Sampler(Recorder):
         self.targets += [sample.vm_memory_target_bytes.tobytes() for sample in samples]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", short_or_long(range(8), range(100)))
 def test_short_lab_develops_as_without_shortcuts(seed: int) -> None:
     results = []

@@ -65,7 +65,7 @@ def _unwatched(seed: int) -> tuple[Watcher, tuple[object, ...]]:
     return sink, _lived(seed, sink)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [*SEEDS, *POOL_SEEDS])
 def test_result_is_independent_of_shortcuts_step_size_and_watchers(seed: int) -> None:
     each, some, random = Watcher(0), Watcher(97), Random(seed)
@@ -78,13 +78,13 @@ def test_result_is_independent_of_shortcuts_step_size_and_watchers(seed: int) ->
     assert set(range(97, SECONDS, 97)) <= set(some.seconds)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_generated_clusters_reach_every_kind_of_threshold() -> None:
     wanted = {"tip-raised", "tip-withdrawn", "storage-low", "paused-critical", "power-off", "power-on"}
     assert wanted | {"protected-network-lost"} <= {event.code for seed in SEEDS for event in _unwatched(seed)[0].events}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", POOL_SEEDS)
 def test_generated_pools_are_repaired(seed: int) -> None:
     sink, _ = _unwatched(seed)
@@ -125,7 +125,7 @@ def _values(lab: Lab) -> list[object]:
     return [one.tobytes() if isinstance(one, np.ndarray) else one for sample in samples for one in astuple(sample)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("most_values", [4_000_000, 3_000])
 def test_deferred_metrics_equal_immediate_ones(most_values: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.simulation.figures.MAX_VALUES", most_values)
@@ -141,7 +141,7 @@ def test_deferred_metrics_equal_immediate_ones(most_values: int, monkeypatch: py
     assert all(one == found[0] for one in found)
 
 
-@pytest.mark.quick_cases("small-business-6-6000")
+@pytest.mark.slow(but=["small-business-6-6000"])
 @pytest.mark.parametrize(
     ("name", "hours", "most_calls"),
     [

@@ -17,6 +17,8 @@ from hvgui.engine.state.world import Recorder, World
 from tests.harness.engine.drawn_labs import POOL_SEEDS, SECONDS, Script, drawn_lab
 from tests.harness.long_form import short_or_long
 
+pytestmark = pytest.mark.slow
+
 
 class Sampler(Recorder):
     def __init__(self, every_seconds: int, samples_at_once: int) -> None:
@@ -60,13 +62,11 @@ def _compare(record: ClusterRecord, script: Script, every_seconds: int) -> float
     return jumping.skipped / len(jumping.samples)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [*short_or_long((1, 2, 7), (0, 1, 2, 3, 5, 7)), POOL_SEEDS[0]])
 def test_labs_near_their_limits(seed: int) -> None:
     _compare(*drawn_lab(seed), every_seconds=23)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     "name", ["article-lab", "small-business", "todays-business", "hyperconverged", "inherited-cluster"]
 )
@@ -74,7 +74,6 @@ def test_samples_of_a_quiet_lab_are_skipped(name: str) -> None:
     assert _compare(Lab.sample(name).world.cluster.record(), [], every_seconds=30) >= 0.5
 
 
-@pytest.mark.extended
 def test_busy_processors_and_a_slow_san() -> None:
     record = Lab.sample("small-business").world.cluster.record()
     vms = tuple(replace(vm, vcpus=16 * vm.vcpus) for vm in record.vms)
@@ -82,7 +81,6 @@ def test_busy_processors_and_a_slow_san() -> None:
     assert _compare(replace(record, vms=vms, sans=sans), [], every_seconds=30) >= 0.5
 
 
-@pytest.mark.thorough
 def test_guests_wait_behind_the_repairs_of_a_pool_in_skipped_seconds_too() -> None:
     stopping, jumping = Sampler(5, 0), Sampler(5, 20)
     lab = Lab.sample("hyperconverged")

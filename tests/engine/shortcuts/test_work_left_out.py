@@ -62,31 +62,31 @@ def _maintenance() -> tuple[Counter[str], Recorder]:
     return calls, sink
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restart_of_a_node_does_not_examine_the_vms_of_others() -> None:
     calls, sink = _maintenance()
     assert len(sink.tasks) <= calls["_check_access"] <= len(sink.tasks) + 3 * NODES
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_balancer_only_asks_where_the_vms_of_overloaded_nodes_can_go() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["Reach.class_of"] < calls["Reach.network_of"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_quiet_second_before_a_step_of_a_task_is_not_calculated() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["QuietSeconds.tick"] < calls["QuietSeconds.skip"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restart_of_a_node_only_reads_the_disks_that_have_changed() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["_shares_by_lun"] <= VMS
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_restart_of_a_node_does_not_rebuild_the_layout_of_sound_storage() -> None:
     calls, _ = _maintenance()
     assert 0 < calls["_ways"] <= 2 * NODES
@@ -112,7 +112,7 @@ def test_maintenance_needs_few_calls() -> None:
     assert calls.total() / len(sink.tasks) <= 1_680, "about 1,660 today"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_live_migration_needs_few_calls() -> None:
     record = generate_cluster(NODES, VMS, PROFILES["2022"], link_bytes_per_second=1.25e9)
     roomy = tuple(replace(node, memory_bytes=2 * node.memory_bytes) for node in record.nodes)
@@ -128,8 +128,7 @@ def _put_whole_vm(cluster: Cluster, vm: VmId, assigned_bytes: int) -> VirtualMac
     return cluster.vms[vm]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     def lived() -> list[object]:

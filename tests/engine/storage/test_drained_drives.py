@@ -66,7 +66,7 @@ def test_drives_return_with_a_node_whose_night_was_canceled_while_it_restarted()
     assert (states(lab), lab.pool.in_maintenance) == ({Health.HEALTHY}, ())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("platform", "grows"), [("2016", False), ("2022", True)])
 def test_time_to_install_counts_for_the_resync(platform: str, *, grows: bool) -> None:
     copied = []
@@ -81,7 +81,7 @@ def test_time_to_install_counts_for_the_resync(platform: str, *, grows: bool) ->
     assert (copied[1] > 2 * copied[0]) == grows
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("platform", ["2016", "2019"])
 def test_night_is_refused_with_the_name_of_the_dead_drive_that_prevents_it(platform: str) -> None:
     lab = lab_of(platform, 2)

@@ -35,7 +35,7 @@ def _titles(lab: Lab, kind: str) -> list[str]:
     return [finding.title for finding in lab.health().findings if finding.key.startswith(f"{kind}:")]
 
 
-@pytest.mark.quick_cases("drive")
+@pytest.mark.slow(but=["drive"])
 @pytest.mark.parametrize("place", FOLDERS)
 def test_growing_disk_fills_its_place_and_goes_on_once_there_is_room(place: str, tmp_path: Path) -> None:
     lab = Lab(_growing(lab_from(inventory_with(place, 2 * GIB), tmp_path), 10.0 * MIB))
@@ -58,8 +58,7 @@ def test_growing_disk_fills_its_place_and_goes_on_once_there_is_room(place: str,
     assert lab.world.cluster.vms[APP].is_running
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("share")
+@pytest.mark.slow
 @pytest.mark.parametrize("place", FOLDERS)
 def test_unread_place_never_fills_up(place: str, tmp_path: Path) -> None:
     lab = Lab(_growing(lab_from(inventory_with(place, None), tmp_path), 10.0 * GIB, 20 * TIB))
@@ -72,7 +71,7 @@ def test_unread_place_never_fills_up(place: str, tmp_path: Path) -> None:
     assert inconsistencies(lab.world.cluster.record()) == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drive_fills_up_without_a_size(tmp_path: Path) -> None:
     content = inventory_with("system drive", None)
     del content["hosts"][0]["Drives"]
@@ -88,8 +87,7 @@ def test_drive_fills_up_without_a_size(tmp_path: Path) -> None:
     assert not _titles(lab, "system-drive-full")
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("drive-True")
+@pytest.mark.slow
 @pytest.mark.parametrize("has_size", [True, False])
 @pytest.mark.parametrize("place", ["drive", "share"])
 def test_shortcuts_fill_a_place_like_the_rules(place: str, has_size: bool, tmp_path: Path) -> None:
@@ -107,7 +105,7 @@ def test_shortcuts_fill_a_place_like_the_rules(place: str, has_size: bool, tmp_p
     assert outcomes[0][1]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("place", ["drive", "share"])
 def test_refs_creates_a_fixed_disk_in_seconds(place: str, tmp_path: Path) -> None:
     seconds = {}

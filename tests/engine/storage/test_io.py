@@ -215,7 +215,7 @@ def busy_lab(iops: list[float], growth: list[float], owners: list[int], *, on_lu
     return Lab(storage_record(*vms))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(40, 100))
 @given(
     iops=st.lists(st.floats(0, 60_000), min_size=3, max_size=3),
@@ -256,7 +256,7 @@ def test_throughput_never_exceeds_capacity(
     assert all(0 <= volume.used_bytes <= volume.size_bytes for volume in cluster.volumes.values())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(25, 100))
 @given(
     iops=st.lists(st.floats(1, 20_000), min_size=3, max_size=3),

@@ -109,7 +109,7 @@ def test_running_job_speeds_up_when_odx_is_turned_on(load) -> None:
     assert lab.tasks[0].duration_seconds == pytest.approx(10 + (1 + TIB / 100e9) * (1 - 10 * SAN_RATE / TIB))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_refs_merges_by_remapping(load) -> None:
     seconds = {}
     for file_system in ("NTFS", "ReFS"):

@@ -225,7 +225,7 @@ def test_a_repair_is_suspended_while_its_node_is_away() -> None:
     assert {one.state for one in lab.world.cluster.operations.ended} == {TaskState.CANCELLED}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rolling_maintenance_waits_for_repairs_between_nodes() -> None:
     lab = lab_of(2)
     lab.ask("patch-nodes", failback=False, offline=1800)
@@ -259,7 +259,7 @@ def test_a_cluster_that_is_shut_down_comes_back_healthy() -> None:
     assert not told(lab, "pool-quorum-lost")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_node_is_replaced_by_a_new_server() -> None:
     lab = lab_of(3)
     lab.drain("NODE3")
@@ -333,7 +333,7 @@ def test_saving_a_vm_to_the_pool_slows_a_migration_down() -> None:
     assert seconds[1] > seconds[0]
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(8))
 def test_repair_is_never_faster_than_links_and_drives_allow(seed: int) -> None:
     random = Random(seed)
@@ -350,7 +350,7 @@ def test_repair_is_never_faster_than_links_and_drives_allow(seed: int) -> None:
     assert lab.now_seconds >= size / min(2 * link, drives * SPEEDS[media].bytes_per_second)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_repair_does_not_depend_on_saving_or_on_how_time_is_sliced() -> None:
     lab = rebuilding()
     lab.ask("crash-node", node="NODE3")
@@ -364,7 +364,7 @@ def test_a_repair_does_not_depend_on_saving_or_on_how_time_is_sliced() -> None:
     assert snapshot(sliced) == snapshot(whole)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_new_simulation_continues_a_repair() -> None:
     lab = Lab(rebuilding().world.cluster.record())
     assert len(lab.world.cluster.operations.running) == 2
@@ -372,7 +372,7 @@ def test_a_new_simulation_continues_a_repair() -> None:
     assert states(lab) == {Health.HEALTHY}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(4))
 def test_volumes_follow_the_rules_during_chaos_and_recover_afterward(number: int) -> None:
     outcome = chaos_run.run(number, chaos_run.HOUR, has_pool=True)

@@ -43,7 +43,7 @@ def test_new_node_is_empty_and_fills_while_the_volumes_stay_healthy() -> None:
     assert stored.cluster.pool == lab.world.cluster.pool
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rebalance_waits_for_a_missing_node_and_takes_in_more_drives() -> None:
     lab = grown(without_metrics(Lab(pool_record(3, None, 4))), "NODE4")
     lab.run(minutes=18)

@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
@@ -40,6 +41,8 @@ from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
 from tests.harness.engine.engine_world import Lab
 from tests.harness.engine.storage_labs import OWN, SAN, VOLUME2, busy_guest, storage_record
 from tests.harness.long_form import short_or_long
+
+pytestmark = pytest.mark.slow
 
 VMS = st.integers(0, 3).map(VmId)
 NODES = st.integers(0, 2).map(NodeId)

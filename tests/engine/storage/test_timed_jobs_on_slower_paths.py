@@ -74,7 +74,7 @@ def test_work_inside_the_array_keeps_its_entered_time(job: str, tmp_path: Path) 
     assert seconds_of(lab, job) == pytest.approx(ENTERED_SECONDS, abs=10)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_fast_end_of_the_range_is_no_faster_than_the_path(tmp_path: Path) -> None:
     lab = lab_with_time_of("zeros", tmp_path)
     slow_down(lab, "ELM")

@@ -226,8 +226,7 @@ def random_guest(number: int, drawn: Random):
     return replace(vm, priority=drawn.choice([Priority.LOW, Priority.MEDIUM, Priority.HIGH]))
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("10")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40))
 def test_n_minus_1_rule_agrees_with_a_crash_after_noisy_demands_have_fallen(seed: int) -> None:
     drawn = Random(seed)
@@ -268,8 +267,8 @@ def random_load(random: Random) -> Load:
     return Load(memory=LoadCurve(kind, level, swing, period_seconds, random.uniform(0, 600), 0.4, noise))
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 12))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 12))])
 def test_waits_are_the_same_without_shortcuts_and_after_loading(seed: int) -> None:
     def lived(*, shortcuts: bool) -> list[object]:
         random, sink, states = Random(seed), Recorder(), []

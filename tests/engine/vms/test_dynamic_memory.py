@@ -262,7 +262,7 @@ def _guests(asked: list[tuple[int, int, int, float]]) -> list[VirtualMachine]:
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(GUESTS, DOINGS, st.integers(8, 16))
 def test_memory_always_stays_within_vm_and_node_limits(
@@ -286,7 +286,7 @@ def test_memory_always_stays_within_vm_and_node_limits(
             fits(lab)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(25, 60), deadline=None)
 @given(st.lists(st.tuples(st.integers(50, 6000), st.integers(0, 10_000)), min_size=2, max_size=7), st.integers(8, 16))
 def test_constant_demand_settles_in_time_without_oscillating(asked: list[tuple[int, int]], gigabytes: int) -> None:

@@ -392,7 +392,7 @@ def test_invalid_requests_are_refused(change: dict[str, object], code: str) -> N
 STEPS = ("import", "clone", "start", "delete", "cancel", "snapshot", "merge", "wait", "crash")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(35, 100))
 @given(st.lists(st.sampled_from(STEPS), max_size=14), st.integers(0, 3))
 def test_records_forks_and_restored_worlds_agree_in_any_request_order(steps: list[str], pick: int) -> None:

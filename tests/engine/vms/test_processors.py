@@ -82,7 +82,7 @@ def test_change_applies_from_the_next_second() -> None:
 CLAIMS = st.lists(st.tuples(st.floats(0, 4), st.integers(1, 10_000), st.floats(0, 1)), min_size=1, max_size=12)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(CLAIMS, st.floats(0.1, 16))
 def test_sharing_with_claims(asked: list[tuple[float, int, float]], there: float) -> None:
     wants = np.array([[want for want, _, _ in asked]])

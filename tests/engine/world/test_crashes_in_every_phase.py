@@ -20,6 +20,8 @@ from tests.harness.engine.begun_procedures import BEGUN, start_procedure
 from tests.harness.engine.chaos_labs import settle, violations
 from tests.harness.engine.engine_world import NODE1, NODE2, Lab
 
+pytestmark = pytest.mark.slow
+
 
 @cache
 def phases(name: str) -> tuple[Lab, ...]:
@@ -37,7 +39,6 @@ def phases(name: str) -> tuple[Lab, ...]:
     return tuple(reached)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", list(BEGUN))
 @pytest.mark.parametrize("dead", [NODE1, NODE2])
 def test_node_failure_or_isolation_in_each_phase(name: str, dead: NodeId) -> None:
@@ -61,7 +62,6 @@ def machine_states(lab: Lab) -> set[VmState]:
     return {vm.state for vm in lab.world.cluster.vms.values()}
 
 
-@pytest.mark.extended
 @pytest.mark.checklist
 def test_every_kind_of_procedure_is_covered() -> None:
     seen: set[type] = set()

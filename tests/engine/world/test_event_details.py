@@ -16,6 +16,8 @@ from hvgui.requests.nodes.random_failures import StartChaos
 from tests.harness.engine.chaos_labs import chaos_record, pool_chaos_record
 from tests.harness.request_cases.every_request import ONE_OF_EACH
 
+pytestmark = pytest.mark.slow
+
 QUOTING = ("request-refused", "server-came")
 """Their messages quote advice or a description, which can name objects that the event isn't about."""
 
@@ -52,8 +54,6 @@ def missing_objects(cluster: Cluster, event: Event) -> list[str]:
     ]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_event_has_every_object_that_its_message_names(seed: int) -> None:
     world, sink = new_world((chaos_record if seed % 3 else pool_chaos_record)(seed), seed), Recorder()

@@ -103,7 +103,7 @@ def phases(name: str) -> list[float]:
     return found[:: max(1, -(-len(found) // 6))]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", list(BEGUN))
 def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
     dice = Random(name)
@@ -124,7 +124,7 @@ def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
             assert {vm.state for vm in lab.world.cluster.vms.values()} == {VmState.RUNNING}
 
 
-@pytest.mark.quick_cases("9223")
+@pytest.mark.slow(but=["9223"])
 @pytest.mark.parametrize(
     "number", [15, 36, 50, 1165, 1857, 5914, 6479, 7129, 9217, 9223, *range(200, short_or_long(201, 204))]
 )

@@ -14,7 +14,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.run import advance_to
 from tests.harness.engine.mass_events import CASES, CaseRun, lab_of, run_case
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 NODES, VMS, TIMES = 4, 60, 3
 MOST = 1.4

@@ -31,6 +31,8 @@ from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
+pytestmark = pytest.mark.slow
+
 
 class Run:
     """Makes requests, a tenth of a second apart, and counts the lines that run until all is done."""
@@ -90,7 +92,6 @@ def storm(
     return run.lines / len(record.vms)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("transport", "limit"),
     [(Transport.TCP_IP, 0.0), (Transport.COMPRESSION, 0.0), (Transport.SMB, 0.0), (Transport.SMB, 0.25)],
@@ -99,7 +100,6 @@ def test_work_per_migration_in_a_storm_is_independent_of_cluster_size(transport:
     assert storm(48, 3, transport, limit) <= 1.1 * storm(12, 3, transport, limit)
 
 
-@pytest.mark.thorough
 def test_a_storm_over_smb_without_a_limit_takes_no_more_work_than_over_tcp() -> None:
     """On one network, because each one that SMB Multichannel adds has a flow of its own."""
     assert storm(6, 10, Transport.SMB, on_one_network=True) <= 1.1 * storm(6, 10, Transport.TCP_IP)
@@ -114,7 +114,6 @@ def drains(nodes: int) -> float:
     return run.lines / (run.codes["live-migrate-succeeded"] + run.codes["quick-migrate-succeeded"])
 
 
-@pytest.mark.thorough
 def test_draining_a_vm_takes_little_more_work_in_a_large_cluster() -> None:
     """Only the choice of a target grows, because it compares all nodes."""
     assert drains(32) <= 1.5 * drains(8)
@@ -133,12 +132,10 @@ def site_failure(nodes: int, *, is_counted: bool = True) -> Run:
     return run
 
 
-@pytest.mark.thorough
 def test_site_failure_work_grows_no_faster_than_the_cluster() -> None:
     assert site_failure(24).lines <= 1.1 * 4 * site_failure(6).lines
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("nodes", [6, 24])
 def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int) -> None:
     run = site_failure(nodes)
@@ -147,7 +144,6 @@ def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int)
     assert 0 < run.calls["by_site_and_crowd"] <= 0.6 * run.calls["_sites_for"]
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("nodes", [6, 24])
 def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
     """The large cluster has more VMs than fit into one step."""
@@ -156,7 +152,6 @@ def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
     assert calls[lost_access._lost_disk_reason.__name__] <= 0.15 * 30 * nodes
 
 
-@pytest.mark.extended
 def test_a_waiting_vm_is_not_reported_again_for_the_same_reasons() -> None:
     told = [event for event in site_failure(24, is_counted=False).sink.events if event.code == "failover-pending"]
     most = Counter(event.vm for event in told if "no node can host it" in event.message).most_common(1)[0][1]

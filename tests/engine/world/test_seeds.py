@@ -49,7 +49,7 @@ def test_no_object_repeats_another_object_of_a_neighboring_seed(world: World) ->
     assert len(np.unique(drawn)) == len(drawn)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_loads_of_neighboring_seeds_are_uncorrelated() -> None:
     world, minutes = Lab.new(nodes=4, vms=40).world, range(60, 12 * 3600, 60)
     forks = [world.fork(seed) for seed in range(20)]
@@ -58,7 +58,7 @@ def test_loads_of_neighboring_seeds_are_uncorrelated() -> None:
     assert abs(np.corrcoef(luck[:-1, :, 1:].ravel(), luck[1:, :, :-1].ravel())[0, 1]) < 0.05
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_random_failures_of_different_seeds_have_nothing_in_common(world: World) -> None:
     by_lab_seed = [failure_times(world.fork(seed)) for seed in SEEDS]
     by_own_seed = [failure_times(world, seed) for seed in SEEDS]

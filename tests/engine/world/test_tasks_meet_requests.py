@@ -175,7 +175,7 @@ def test_every_kind_of_task_is_tried() -> None:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", TASKS)
 def test_no_request_breaks_a_task_in_progress(name: str) -> None:
     kind, requests = TASKS[name]

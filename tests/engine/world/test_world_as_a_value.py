@@ -126,7 +126,7 @@ def check_bookkeeping(world: World) -> None:
     assert all(owner < 0 or owner in world.procedures for owner in world.flows.owners.values())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(30, 60), deadline=None)
 @given(scripts)
 def test_any_requests_keep_the_world_consistent_and_deterministic(
@@ -147,7 +147,7 @@ def test_any_requests_keep_the_world_consistent_and_deterministic(
     assert all(one.time_ns <= other.time_ns for one, other in zip(first.events, first.events[1:], strict=False))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(20, 40), deadline=None)
 @given(scripts, st.integers(1, 7), st.floats(0.05, 5.0), st.booleans())
 def test_slicing_the_time_changes_nothing(
@@ -178,7 +178,7 @@ def test_slicing_the_time_changes_nothing(
     assert recorded_output(whole) == recorded_output(sliced)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(20, 40), deadline=None)
 @given(scripts, st.floats(0, HORIZON_SECONDS), st.booleans())
 def test_fork_is_independent_and_checkpoint_is_lossless(
@@ -283,7 +283,7 @@ def _leaves(tree: object, path: tuple[str | int, ...] = ()) -> Iterator[tuple[st
         yield path
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(
     st.integers(0, 10**6),

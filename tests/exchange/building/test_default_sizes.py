@@ -49,7 +49,7 @@ def test_command_needs_only_the_numbers_of_nodes_and_vms(tmp_path, capsys):
     assert "Warning" not in capsys.readouterr().out
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_disks_that_can_outgrow_a_given_volume_are_only_warned_of(tmp_path, capsys):
     assert main(["new", str(tmp_path / "x.hvlab"), "--vm", "web server=4", "--volume-size", "300GiB"]) == 0
     assert "Warning: The disks on Volume1 can grow by" in capsys.readouterr().out
@@ -69,7 +69,7 @@ def test_python_grows_only_the_memory_that_it_was_not_given():
         Lab.new(nodes=1, vms=120, memory="256 GB")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_volume_grows_only_up_to_the_largest_size_that_can_be_entered():
     plan = replace(LARGER, nodes=64, volumes=1, volume_bytes=500 * GIB, machines=typical_vm_mix(8000))
     fitted = with_sizes_that_fit(plan, given=())

@@ -57,7 +57,7 @@ PLANS = st.builds(
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(PLANS)
 @settings(max_examples=short_or_long(100, 250), deadline=None)
 def test_every_plan_gives_a_valid_cluster_or_reports_blockers(plan: LabPlan) -> None:

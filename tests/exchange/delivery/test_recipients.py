@@ -31,7 +31,7 @@ def _without_proxy_or_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("no_proxy", HOST)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_mail_has_names_as_text_and_the_page_attached() -> None:
     with MailServer().running() as server:
         assert Recipient(server.address, 1).deliver(MESSAGE) == ""
@@ -42,7 +42,7 @@ def test_mail_has_names_as_text_and_the_page_attached() -> None:
     assert server.page() == "<p>Zoë</p>"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_card_has_names_as_text_and_fits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     long = Message(MESSAGE.subject, tuple(f"LARK-HV{row} (C:\\Ü_1) is down." for row in range(400)), Rating.BAD)
     with WebServer().running(trusted_context(tmp_path, monkeypatch)) as server:
@@ -57,7 +57,7 @@ def test_card_has_names_as_text_and_fits(tmp_path: Path, monkeypatch: pytest.Mon
     assert all(len(json.dumps(post)) < 14_000 for post in server.posts)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
 def test_password_travels_encrypted_or_not_at_all(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog) -> None:
     caplog.set_level(logging.ERROR, "mail.log")
@@ -140,7 +140,7 @@ def test_failure_of_a_mail_names_the_connection_the_message_or_the_mailbox() -> 
         assert "the connection has timed out" in slow.deliver(MESSAGE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
 def test_form_signs_in_with_any_password_and_failures_name_login_or_certificate(tmp_path, monkeypatch, caplog) -> None:
     caplog.set_level(logging.CRITICAL, "mail.log")
@@ -242,7 +242,7 @@ def test_key_leaves_out_the_password() -> None:
     assert keys_of("one") == keys_of("another")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_key_is_the_same_in_every_process() -> None:
     program = f"from {__name__} import keys_of; print(*keys_of('one'))"
     for seed in "12":

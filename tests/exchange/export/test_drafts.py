@@ -59,7 +59,7 @@ def exported(into: Path) -> Path:
     return export_vm(plan_export(cluster, VmId(off), configuration_only=True), into)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
     with export_in_progress(tmp_path) as process:
@@ -72,7 +72,7 @@ def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == [target]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_draft_of_another_process_is_left_alone(tmp_path: Path) -> None:
     with export_in_progress(tmp_path) as process:
         target = exported(tmp_path)

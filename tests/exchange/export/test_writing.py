@@ -46,7 +46,7 @@ def files(folder: Path) -> dict[str, int]:
     }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_export_contains_configuration_and_real_disks(tmp_path: Path) -> None:
     vm = vm_turned_off(notes="with <brackets> & ampersands")
     target = export_vm(plan_export(cluster_of(vm), VM), tmp_path)
@@ -79,7 +79,7 @@ def small_disk(number: int = 0, **changes: object) -> VirtualDisk:
     return replace(disk, controller_location=number, **changes)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_export_is_byte_for_byte_reproducible(tmp_path: Path) -> None:
     fixed = small_disk(1, kind=DiskKind.FIXED, size_bytes=64 * MIB)
     lab = MemoryLab(storage_record(vm_turned_off(small_disk(), fixed, state=VmState.SAVED, saved_bytes=MIB)))
@@ -94,7 +94,7 @@ def test_export_is_byte_for_byte_reproducible(tmp_path: Path) -> None:
     assert first == second
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_copy_has_the_bytes_of_its_original(tmp_path: Path) -> None:
     guid = "00000000-0000-0000-0000-0000000000aa"
     copied = small_disk(path="C:\\other.vhd", name="other.vhd", origin=content_mark(small_disk(), vm_turned_off().guid))
@@ -110,7 +110,7 @@ def test_a_copy_has_the_bytes_of_its_original(tmp_path: Path) -> None:
     assert (target / "Virtual Hard Disks" / "system0.vhd").read_bytes() != disks[0].read_bytes()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(
     st.integers(1, 400 * 2 * MIB).map(lambda size: size // 512 * 512 + 512),
     st.integers(0, 300 * MIB),
@@ -178,7 +178,7 @@ def test_each_snapshot_has_its_own_configuration(tmp_path: Path) -> None:
     assert drives == {"one": "Virtual Hard Disks\\system0.vhd", "two": "Snapshots\\system0_0001.avhd"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_snapshots_become_a_chain(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(vm_turned_off()))
     for name in ("one", "two"):
@@ -192,7 +192,7 @@ def test_snapshots_become_a_chain(tmp_path: Path) -> None:
     assert len(list(target.rglob("*vhd"))) == 3
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_saved_vm_is_exported_with_its_memory(tmp_path: Path) -> None:
     vm = vm_turned_off(state=VmState.SAVED, saved_bytes=2 * GIB)
     target = export_vm(plan_export(cluster_of(vm), VM), tmp_path)
@@ -235,7 +235,7 @@ def test_cancel_or_full_disk_leaves_no_files(tmp_path: Path, monkeypatch: pytest
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_newer_disks_are_exported_as_vhdx_whatever_their_size(tmp_path: Path) -> None:
     path = "C:\\ClusterStorage\\Volume1\\new.vhdx"
     disk = VirtualDisk("new.vhdx", 3 * TIB, DiskKind.DYNAMIC, 8 * MIB, path=path, volume=VOLUME1)

@@ -57,7 +57,7 @@ def test_no_file_is_replaced_when_a_later_one_has_no_room(tmp_path: Path) -> Non
     assert (script.read_bytes(), report.read_bytes(), names(tmp_path)) == (b"old", b"old", ["a.html", "a.ps1"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_unbuffered_output_that_is_cut_off_is_an_error(tmp_path: Path) -> None:
     code = LIMITED + "from hvgui.cli import main; sys.exit(main(['validate', 'article-lab', '--json']))"
     with (tmp_path / "out.json").open("w") as output:

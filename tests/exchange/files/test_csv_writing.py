@@ -30,7 +30,7 @@ def test_table_has_a_byte_order_mark_and_round_trips(tmp_path: Path) -> None:
         assert [tuple(row) for row in csv.reader(file)] == [*rows[:3], ("'=HYPERLINK(1)", "2")]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nothing_else_in_hvgui_writes_csv() -> None:
     # By path, because files in different packages can have the same name.
     sources = {path: path.read_text(encoding="utf-8") for path in Path(hvgui.__path__[0]).rglob("*.py")}

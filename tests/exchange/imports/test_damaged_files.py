@@ -14,7 +14,7 @@ from tests.harness.files.import_checks import check_import, state_of
 from tests.harness.files.import_fuzzing import HARMS, copy_folder, corrupt_folder, intact_folders
 from tests.harness.long_form import short_or_long
 
-pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSIX has them")
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSIX has them")]
 
 
 @pytest.fixture(scope="module")
@@ -23,12 +23,10 @@ def originals(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
     return intact_folders(tmp_path_factory.mktemp("originals"))
 
 
-@pytest.mark.extended
 def test_intact_folders_are_imported(originals: list[Path]) -> None:
     assert [check_import(folder) for folder in originals] == ["imported"] * 6
 
 
-@pytest.mark.thorough
 @settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(st.integers(0, 5), st.integers(0, 2**32))
 def test_randomly_damaged_input_is_handled_safely(
@@ -46,8 +44,6 @@ def test_randomly_damaged_input_is_handled_safely(
     shutil.rmtree(root)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("missing")
 @pytest.mark.parametrize("harm", HARMS, ids=lambda harm: harm.__name__.lstrip("_"))
 def test_each_kind_of_damage_on_each_format(originals: list[Path], tmp_path: Path, harm: object) -> None:
     outside = originals[0].parents[1] / "outside"

@@ -95,7 +95,7 @@ def test_script_demands_the_disks_of_a_configuration_that_came_alone(export: Pat
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_folder_can_be_entered_on_the_command_line_and_in_a_scenario(export: Path, tmp_path: Path) -> None:
     lab = Lab.sample("small-business")
     lab.save(tmp_path / "lab.hvlab")

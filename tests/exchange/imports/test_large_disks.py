@@ -51,7 +51,7 @@ def written_pages(path: Path) -> dict[int, bytes]:
     return pages
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="NTFS fills holes that nobody asked for")
 def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(),))))
@@ -87,7 +87,7 @@ def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
     assert lab.sink.tasks
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
     assert QEMU is not None

@@ -363,10 +363,9 @@ def machines(draw: st.DrawFn) -> VirtualMachine:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(8, 15), deadline=None)
 @given(machines(), st.lists(st.sampled_from(["take", "apply", "delete"]), max_size=5))
-@pytest.mark.release
 def test_export_import_export_differs_only_where_it_must(
     tmp_path_factory: pytest.TempPathFactory, vm: VirtualMachine, acts: list[str]
 ) -> None:
@@ -388,7 +387,7 @@ def test_export_import_export_differs_only_where_it_must(
     assert third.guest == plan.request.machine.guest
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_import_through_the_engine(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     first = exported(lab.world.cluster, tmp_path / "first")

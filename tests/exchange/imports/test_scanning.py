@@ -86,7 +86,7 @@ def test_configuration_only_export_keeps_disk_sizes(tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("harm", "sentence"),
     [
@@ -298,7 +298,7 @@ XEE = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY e SYSTEM "{secret}">]><configu
 LAUGHS = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&a;&a;&a;">]><configuration>&b;'
 
 
-@pytest.mark.quick_cases("x.xml-content0-declares a document type or entities")
+@pytest.mark.slow(but=["x.xml-content0-declares a document type or entities"])
 @pytest.mark.parametrize(
     ("name", "content", "sentence"),
     [
@@ -331,7 +331,7 @@ def test_file_that_is_not_a_vm_gives_a_clear_error(tmp_path: Path, name: str, co
     assert_refused(tmp_path, name, content, sentence)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_huge_configuration_gives_a_clear_error(tmp_path: Path) -> None:
     sentence = "wasn't read because it is larger than 32 MB, the maximum for a VM configuration"
     assert_refused(tmp_path, "x.xml", b"<a>" + b" " * (33 * MIB) + b"</a>", sentence)
@@ -346,7 +346,7 @@ def assert_refused(tmp_path: Path, name: str, content: bytes, sentence: str) -> 
     assert list(tmp_path.iterdir()) == [path]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_missing_empty_and_incomplete_exports(tmp_path: Path) -> None:
     with pytest.raises(ImportRefusedError, match="longlong" if os.name == "nt" else "file name too long"):
         scan_for_vms(tmp_path / ("long" * 100))

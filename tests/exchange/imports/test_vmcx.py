@@ -82,7 +82,7 @@ def test_a_saved_vm_of_2016_has_its_memory_in_its_vmrs_file(tmp_path: Path) -> N
     assert found_in(folder).machine.saved_bytes == 300 * MIB
 
 
-@pytest.mark.quick_cases("2019-2304---0.0")
+@pytest.mark.slow(but=["2019-2304---0.0"])
 @pytest.mark.parametrize(
     ("profile", "version", "refused", "changed", "kept"),
     [
@@ -120,7 +120,7 @@ def test_object_tables_are_followed_along_their_chain(tmp_path: Path) -> None:
     assert found_in(tmp_path / "one.vmcx").machine.name == "APP01"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_flipped_bit_never_changes_the_settings(tmp_path: Path) -> None:
     """The file is rejected unless the bit doesn't matter, because the other header is valid or the bit is in unused
     space.

@@ -56,7 +56,7 @@ def test_nothing_of_the_original_survives_anywhere(tmp_path: Path) -> None:
     assert [secret for secret in SECRETS if secret in text] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_name_survives_in_no_place_of_the_file(tmp_path: Path) -> None:
     value: Any = json.loads(json.dumps(OURS))
     for container, key in texts_in(value):
@@ -131,7 +131,7 @@ def names_of(record: ClusterRecord) -> Iterator[str]:
         yield from (one.name for one in records)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_existing_name_is_never_used_as_a_replacement(tmp_path: Path) -> None:
     value: Any = inventory_of(sample("small-business"))
     value["vms"][2]["Name"] = "VM002"
@@ -156,7 +156,7 @@ def test_invalid_key_file_is_refused(tmp_path: Path) -> None:
         read_key(written(OURS, tmp_path))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_gpus_and_domain_controllers_are_kept_but_gpu_names_are_not(tmp_path: Path) -> None:
     record = sample("todays-business")
     nodes = [replace(node, gpu_count=2, gpu_name="Apfel A2", gpu_partitions=4) for node in record.nodes]
@@ -206,7 +206,7 @@ MEASURED: Any = {
 }
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_name_survives_in_no_place_of_the_measurements(tmp_path: Path) -> None:
     value: Any = json.loads(json.dumps(MEASURED))
     for container, key in texts_in([value["samples"], value["history"], value["migrationEvents"]]):

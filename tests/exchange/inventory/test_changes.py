@@ -55,7 +55,7 @@ def test_each_difference_is_described_once() -> None:
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("release", ["2008 R2 SP1", "2025"])
 def test_every_request_that_changes_a_lab_shows_as_a_difference(release: str) -> None:
     vms = tuple(small_vm(vm, vm % 2, state=VmState.OFF if release == "2025" else VmState.RUNNING) for vm in range(3))

@@ -16,6 +16,8 @@ from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from tests.harness.long_form import short_or_long
 
+pytestmark = pytest.mark.slow
+
 DATA = Path(__file__).parents[1] / "data"
 FILES = sorted(DATA.glob("*.json"))
 RELAXED = settings(
@@ -100,7 +102,6 @@ def places(value: Any) -> list[tuple[Any, Any]]:
     return found
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 @RELAXED
 @given(data=st.data())
@@ -128,7 +129,6 @@ def test_mutated_inventories(file: Path, data: st.DataObject, tmp_path: Path) ->
     outcome(json.dumps(value).encode(), tmp_path)
 
 
-@pytest.mark.thorough
 @RELAXED
 @given(
     value=st.dictionaries(
@@ -156,15 +156,12 @@ def test_sections_with_arbitrary_content(value: dict[str, Any], tmp_path: Path) 
     outcome(json.dumps(value).encode(), tmp_path)
 
 
-@pytest.mark.extended
 @RELAXED
 @given(content=st.binary(max_size=200) | ANY_JSON.map(lambda value: json.dumps(value).encode()))
 def test_files_with_arbitrary_content(content: bytes, tmp_path: Path) -> None:
     outcome(content, tmp_path)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("utf-8")
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-16-be"])
 @RELAXED
 @given(data=st.data())

@@ -35,7 +35,7 @@ def _read(content: Json, place: Path) -> ClusterRecord:
     return read_inventory(place / "read.json").record
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_seed_gives_the_same_inventories_with_every_kind_of_measurement_or_none() -> None:
     assert imperfect_readings(3) == imperfect_readings(3)
     kinds = {

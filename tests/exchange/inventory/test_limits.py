@@ -116,7 +116,7 @@ def _checkpoint(number: int, parent: int, file: str) -> dict[str, Any]:
     return {"Name": f"Day {number}", "Id": ids[0], "ParentSnapshotId": ids[1], "HardDrives": [drive | {"Size": 10**9}]}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_imported_checkpoints_can_be_applied_and_merged(tmp_path: Path) -> None:
     def change(inventory: Any) -> None:
         now = _checkpoint(3, 2, "system_B.avhdx")

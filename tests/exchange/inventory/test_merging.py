@@ -51,8 +51,8 @@ def part_of(inventory, **sections):
     return {"format": inventory["format"], "collected": inventory["collected"], **sections}
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("make", [realistic_inventory, pytest.param(sound_inventory, marks=pytest.mark.thorough)])
+@pytest.mark.slow
+@pytest.mark.parametrize("make", [realistic_inventory, pytest.param(sound_inventory, marks=pytest.mark.slow)])
 def test_no_failed_query_loses_or_changes_anything_and_what_is_kept_has_its_first_time(make):
     first = make()
     whole, wrong = cluster_of(first), {}
@@ -66,7 +66,7 @@ def test_no_failed_query_loses_or_changes_anything_and_what_is_kept_has_its_firs
     assert not wrong, "\n".join(map(str, wrong.items()))
 
 
-@pytest.mark.quick_cases("Get-ClusterQuorum")
+@pytest.mark.slow(but=["Get-ClusterQuorum"])
 @pytest.mark.parametrize("failure", [": node", ": VMs", "Get-ClusterQuorum", "Get-VMHardDiskDrive", "Get-ClusterGroup"])
 def test_kept_values_are_marked_and_give_no_yes_until_they_are_read_again(failure):
     first = realistic_inventory()
@@ -140,7 +140,7 @@ def test_a_reading_of_one_vm_changes_only_that_vm():
     assert cluster_of(known).gaps.last_known == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_readings_node_by_node_add_up_to_a_whole_one():
     first = realistic_inventory()
     second, gone = later(first), vm_entry(first, "ERP")["Id"]
@@ -168,7 +168,7 @@ def labs_of(inventories, folder):
         yield Lab.open(lab).world.cluster
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_reading_a_lab_again_keeps_a_silent_node_with_its_first_time(tmp_path, capsys):
     first = realistic_inventory()
     host_entry(first, "ASH")["VMHost"]["MemoryCapacity"] = 768 * GIB
@@ -180,7 +180,7 @@ def test_reading_a_lab_again_keeps_a_silent_node_with_its_first_time(tmp_path, c
     assert "hvgui shows the hardware of ASH as read on" in capsys.readouterr().out
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_what_a_lab_has_only_assumed_does_not_become_last_known(tmp_path):
     first = later(realistic_inventory(), ": node")
     _, new = labs_of((first, later(first)), tmp_path)

@@ -63,7 +63,7 @@ def test_used_row_says_what_its_absence_means() -> None:
     assert [path for path, row in rows if row.since and row.since not in PROFILES] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_property_with_a_use_is_read_by_the_import() -> None:
     folder = Path(__file__).parents[3] / "hvgui" / "exchange" / "inventory"
     sources = "".join(path.read_text(encoding="utf-8") for path in folder.rglob("*.py") if path.stem != "anonymizing")

@@ -120,7 +120,7 @@ def test_settings_are_told_if_both_files_have_them(tmp_path: Path) -> None:
     ]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_failed_query_of_a_vm_is_no_removal(tmp_path: Path) -> None:
     def with_iso(sections: Any) -> None:
         named(sections["vms"], "FILE01")["DvdDrives"] = [{"Path": "D:\\setup.iso"}]
@@ -189,7 +189,7 @@ def test_drives_and_links_go_with_their_node(tmp_path: Path) -> None:
     assert all("possible owners" in sentence for sentence in vms)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_command_compares_with_the_reading_and_not_with_what_was_rehearsed(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -219,7 +219,7 @@ def test_command_compares_with_the_reading_and_not_with_what_was_rehearsed(
     assert [one.name for one in Lab.open(old).readings] == ["2026-11-25 08:00"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_files_are_added_once_and_in_order(tmp_path: Path) -> None:
     lab = Lab.inventory(variant(tmp_path))
     older = [variant(tmp_path, collected=f"2026-{month}-01T08:00:00Z") for month in ("10", "09")]
@@ -238,7 +238,7 @@ def test_files_are_added_once_and_in_order(tmp_path: Path) -> None:
     assert len(lab.readings) == 4
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_new_reading_is_compared_with_the_last_one_before_it(tmp_path: Path) -> None:
     def read(day: str) -> Readings:
         return read_inventory(variant(tmp_path, collected=f"2026-{day}T08:00:00Z")).record.readings
@@ -249,7 +249,7 @@ def test_new_reading_is_compared_with_the_last_one_before_it(tmp_path: Path) -> 
         assert (found.since.name[5:10], found.is_new, "older" in found.caveat) == (since, is_new, day == "04-01")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_year_series_are_merged_over_readings(tmp_path: Path) -> None:
     def history(start: str, values: str) -> Change:
         year = {"Series": "Volume.Size.Available", "Name": "CSV1", "Start": start, "StepSeconds": 86400}
@@ -266,7 +266,7 @@ def test_year_series_are_merged_over_readings(tmp_path: Path) -> None:
     assert lab.past_series("ClusterNode.Cpu.Usage", "HV01") == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_command_adds_all_files_or_none(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     lab, older = tmp_path / "lab.hvlab", variant(tmp_path, lambda one: one["nodes"][0].update(State=2), "2026-10-01")
     Lab.inventory(variant(tmp_path)).save(lab)

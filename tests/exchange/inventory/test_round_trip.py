@@ -56,7 +56,7 @@ def as_inventoried(vm: VirtualMachine) -> tuple[object, ...]:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "r2-maximum"])
 def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: str, tmp_path: Path) -> None:
     before = sample(name)
@@ -77,7 +77,7 @@ def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: s
     assert sum(lun.use is LunUse.WITNESS for lun in after.luns) == sum(lun.use is LunUse.WITNESS for lun in before.luns)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_detectable_profile_round_trips(tmp_path: Path) -> None:
     assert round_trip(sample("r2-maximum"), tmp_path).profile.name == "2008 R2 SP1"
     largest = sample("todays-maximum")
@@ -142,7 +142,7 @@ def test_node_installations_round_trip(tmp_path: Path) -> None:
     assert after.nodes[1].installation == named_alike, "only the name that it lacks is that of its neighbor"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_gpus_of_nodes_and_vms_round_trip(tmp_path: Path) -> None:
     before, replace = sample("todays-business"), msgspec.structs.replace
     node = replace(before.nodes[0], gpu_count=2, gpu_name="NVIDIA A2", gpu_partitions=4)

@@ -24,6 +24,8 @@ from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepCa
 from hvgui.lab.importing.inventory import import_inventory
 from tests.harness.real_cluster.recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record
 
+pytestmark = pytest.mark.slow
+
 GONE = "5ec2e700-0000-4000-8000-000000000001"
 
 
@@ -74,7 +76,6 @@ def decoded(path):
     return content
 
 
-@pytest.mark.extended
 def test_events_name_a_deleted_vm_as_the_rest_of_the_recording_does(source, tmp_path):
     anonymize_recording(source, tmp_path / "shared.hvrec")
     with Recording.open(tmp_path / "shared.hvrec") as shared:
@@ -83,7 +84,6 @@ def test_events_name_a_deleted_vm_as_the_rest_of_the_recording_does(source, tmp_
     assert (excerpt.node, excerpt.events[0].fields) == (removal.node, (removal.vm_name, removal.vm))
 
 
-@pytest.mark.extended
 def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):
     target, shares = tmp_path / "shared.hvrec", []
     assert "were skipped" in anonymize_recording(source, target, shares.append)
@@ -97,7 +97,6 @@ def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):
     assert not secret.search(target.read_bytes())
 
 
-@pytest.mark.thorough
 def test_names_agree_between_full_readings_light_ones_and_happenings(source, tmp_path):
     target = tmp_path / "shared.hvrec"
     anonymize_recording(source, target)
@@ -119,7 +118,6 @@ def test_names_agree_between_full_readings_light_ones_and_happenings(source, tmp
     assert [gap.topic for gap in new.gaps.gaps] == [gap.topic for gap in old.gaps.gaps]
 
 
-@pytest.mark.extended
 def test_canceled_or_refused_anonymizing_leaves_no_file(source, tmp_path):
     def stop(share):
         if share > 0.7:
@@ -134,7 +132,6 @@ def test_canceled_or_refused_anonymizing_leaves_no_file(source, tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.extended
 def test_collect_anonymizes_a_recording_with_an_existing_key(source, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     key = {"format": "hvgui-names", "originals": {"node042": "secret-node1"}}

@@ -66,7 +66,7 @@ def limit_pages(recorder, more):
     recorder._connection.execute(f"PRAGMA max_page_count = {pages + more}")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_kill_in_the_middle_of_a_commit_loses_nothing_that_was_added(path):
     environment = os.environ | {"PYTHONPATH": str(Path(recorder_module.__file__).parents[3])}
     command = [sys.executable, "-c", WRITER, str(path)]
@@ -88,7 +88,7 @@ def _named(cluster, name):
     return cluster
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_full_disk_loses_nothing_and_recording_resumes(path):
     cluster = MadeUpReadings()
     recorded = list(cluster.during(600_000))
@@ -168,7 +168,7 @@ def test_unusable_places_are_explained(tmp_path):
         RecordingWriter.open(tmp_path / "none" / "a.hvrec", ReadingOrigin("C"))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path, monkeypatch):
     # So that a few readings make a recorded year.
     monkeypatch.setattr(recorder_module, "LONG_GAP_MS", 400 * DAY_MS)
@@ -203,7 +203,7 @@ def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path, mon
         assert all(row.key >= rows.first(row.table).key for row in originals)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("pause_days", [8, 400])
 def test_only_recorded_time_makes_readings_old(path, monkeypatch, pause_days):
     monkeypatch.setattr(condensing, "DETAIL_MS", 10 * HOUR_MS)
@@ -218,7 +218,7 @@ def test_only_recorded_time_makes_readings_old(path, monkeypatch, pause_days):
         assert recording.happenings(0, START_MS + 2 * HOUR_MS)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_limit_of_size_shortens_the_detail_first(path):
     cluster, chance, max_bytes = MadeUpReadings(), random.Random(1), 1_400_000
     with RecordingWriter.open(path, cluster.origin, max_bytes) as recorder:

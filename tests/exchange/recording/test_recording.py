@@ -57,7 +57,7 @@ def restless_readings(count):
         )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_reading_comes_back_with_the_same_states(path):
     readings = list(restless_readings(260))
     with RecordingWriter.open(path, ReadingOrigin("C")) as recorder:
@@ -81,7 +81,7 @@ def test_no_field_of_a_reading_is_forgotten():
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_loads_stay_with_their_vm_and_within_the_stated_error(path):
     readings = list(restless_readings(130))
     with RecordingWriter.open(path, ReadingOrigin("C")) as recorder:
@@ -233,7 +233,7 @@ def test_history_of_a_vm_follows_it_to_its_new_node(path):
     assert history.node[job.vm] == (job.node, job.target)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_hour_is_the_average_of_its_readings_even_if_recording_was_interrupted(path):
     cluster, readings = MadeUpReadings(), []
     for minutes in (12, 41, 30):

@@ -49,7 +49,7 @@ def assert_whole(path):
         assert recording.notice == recording.about_old_loads == ""
 
 
-@pytest.mark.quick_cases("2-steps.hvrec")
+@pytest.mark.slow(but=["2-steps.hvrec"])
 @pytest.mark.parametrize("name", FACTS)
 def test_old_recording_opens_unchanged_and_is_continued_after_a_backup(tmp_path, name):
     path = copied(tmp_path, name)
@@ -94,7 +94,7 @@ def pass_for_real(path):
             insert(connection, Row.of(row.table, row.key, row.payload.replace(key + yes, key + no), row.base))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_cpu_usage_that_was_recorded_as_a_share_of_the_host_is_unknown(tmp_path):
     path = copied(tmp_path)
     pass_for_real(path)

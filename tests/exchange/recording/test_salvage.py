@@ -52,7 +52,7 @@ def readable_times(recording, original):
     return [reading.time_ms for reading in readings]
 
 
-@pytest.mark.quick_cases("0.8")
+@pytest.mark.slow(but=["0.8"])
 @pytest.mark.parametrize("share", [0.5, 0.8, 0.999])
 def test_cut_recording_opens_up_to_the_cut_and_is_continued(path, original, share):
     path.write_bytes(content := original[0][: round(share * len(original[0]))])
@@ -88,7 +88,7 @@ def contents(path):
         return rows, loads, (recording.origin, recording.clock_history(), recording.volume_sizes())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(short_or_long(2, 60)))
 def test_any_cut_keeps_what_was_recorded_until_the_file_had_that_size(path, seed):
     chance = random.Random(seed)
@@ -126,8 +126,7 @@ def damage(path, table, choose):
         connection.execute(f"UPDATE {table.name} SET value = ? WHERE key = ?", (damaged, key))  # noqa: S608
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("ORIGIN-0")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(short_or_long(2, 40)))
 @pytest.mark.parametrize(
     "table", ["ORIGIN", "READING", "FULL_READING", "HAPPENING", "FIVE_MINUTES", "VOLUME_SIZES", "CLOCK", "SPARE"]
@@ -162,7 +161,7 @@ def test_reader_that_has_met_damage_sees_what_is_recorded_afterward(path):
         assert len(recording.happenings(0, 2**46)) == 1
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(short_or_long(12, 1_500)))
 def test_flipped_bytes_never_give_a_wrong_reading_or_a_silent_loss(path, original, seed):
     chance, content = random.Random(seed), bytearray(original[0])

@@ -81,7 +81,7 @@ def test_group_shows_its_slowest_vm_and_leaves_out_one_with_another_fate() -> No
     assert rows["8 more"].spans[-1].ended_ns == after_crash(367)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_thousands_of_vms_unfold_in_portions() -> None:
     account = crash(of_medium_priority=8_000)
     unfolded = rows_of(account, rows_of(account)["8,000 more"])

@@ -53,7 +53,7 @@ def boxes(chart: NightChart, fill: ChartColor) -> list[ChartBox]:
     return [mark for mark in chart.marks if isinstance(mark, ChartBox) and mark.fill == fill]
 
 
-@pytest.mark.quick_cases("usual")
+@pytest.mark.slow(but=["usual"])
 @pytest.mark.parametrize("name", NIGHTS)
 def test_nothing_is_cut_off_and_no_captions_overlap(name: str) -> None:
     for width in (420, 600, 1400):

@@ -51,7 +51,7 @@ def test_contents_link_to_every_test_by_category() -> None:
     assert "1 has warnings, 1 failed" in page.text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.text(max_size=40))
 def test_object_names_are_escaped(name: str) -> None:
     hostile = f"<script>alert('{name}')</script>\"&"

@@ -20,7 +20,7 @@ from tests.harness.powershell.mock_state import differences
 from tests.harness.request_cases.import_labs import NEW_ID
 from tests.harness.runbooks.runbook_labs import OFF, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _SHARE = "\\\\files\\VMs [old]"
 _IMAGE = f"{_SHARE}\\loose.vhdx"

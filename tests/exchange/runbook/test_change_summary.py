@@ -57,7 +57,7 @@ def test_line_is_a_change_unless_it_only_reads(line: str, changes: bool) -> None
     assert is_change(line) is changes
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.text())
 @example("a\nRemove-VM *")
 @example("a\r#> Stop-Computer \u2028 \x85 \t \x1b `")
@@ -74,7 +74,7 @@ def test_thousands_of_steps_are_counted_and_their_cmdlets_named() -> None:
     assert (len(lines), lines[-1]) == (42, "#   Later steps have 981 more, with Start-VM, Remove-VM.")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_comment_names_every_change_in_the_steps_of_its_block() -> None:
     for text in filter(is_block, copies_of_all_cases()):
         comment = "\n".join(_comment(text))
@@ -83,7 +83,7 @@ def test_comment_names_every_change_in_the_steps_of_its_block() -> None:
             assert all(cmdlet in comment for cmdlet in _CHANGES_WINDOWS.findall(line)), line
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_function_that_changes_something_is_not_named_like_one_that_reads() -> None:
     function = re.compile(r"^    function ([\w-]+)([^\n]*\}$|.*?^    \}$)", re.MULTILINE | re.DOTALL)
     bodies = {pair for text in copies_of_all_cases() for pair in function.findall(text)}

@@ -87,7 +87,7 @@ def _after_failure(commands: list[str], request: Request) -> list[str]:
 # In a console
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("tag", REQUEST_TYPES)
 def test_nothing_is_changed_after_a_guard_that_fails(tag: str, real: MockCluster) -> None:
     cases = _cases_of(REQUEST_TYPES[tag])
@@ -110,7 +110,7 @@ def test_nothing_is_changed_after_a_guard_that_fails(tag: str, real: MockCluster
             assert sum(FAILS not in run.commands for run in failed) <= text.count("while (")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_console_goes_on_after_a_guard_of_separate_statements(real: MockCluster) -> None:
     """So the test above would notice if they came back."""
     cluster = Cluster(record_of())
@@ -122,7 +122,7 @@ def test_console_goes_on_after_a_guard_of_separate_statements(real: MockCluster)
     assert {"vm", "drive"} <= set(passed.leftovers)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_powershell_itself_reads_the_block_to_its_end_before_it_runs_any_of_it(tmp_path: Path) -> None:
     cluster = Cluster(record_of())
@@ -138,7 +138,7 @@ def test_powershell_itself_reads_the_block_to_its_end_before_it_runs_any_of_it(t
     assert b"Changes: 0, VM: False" in ended.stdout
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_error_of_a_module_stops_the_block_although_it_throws_nothing(real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, PauseNode(NODE1), PauseNode(NODE2))
@@ -147,7 +147,7 @@ def test_error_of_a_module_stops_the_block_although_it_throws_nothing(real: Mock
     assert (run.commands, run.errors) == (["Suspend-ClusterNode"], ["Suspend-ClusterNode has a complaint."])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "notes", ["Two\n\nlines\twith a tab", "\u2018$(a)\u2019 \u2013 `\"#' \u201c\u00e4\U0001f600\u201d"]
 )
@@ -160,7 +160,7 @@ def test_text_arrives_as_it_is_without_characters_that_a_console_takes_for_keys(
     assert real.state()["vms"][OFF]["Notes"] == notes
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_requests_on_one_vm_are_all_checked_before_the_first(real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, RemoveDisk(OFF, _DATA), SetNotes(RUNS, "a"), RemoveDisk(OFF, (Controller.IDE, 0, 0)))
@@ -171,7 +171,7 @@ def test_requests_on_one_vm_are_all_checked_before_the_first(real: MockCluster) 
     assert real.paste(text)[0].commands == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_second_drain_is_checked_after_the_first_and_no_drain_resumes_the_pause_of_somebody_else(
     real: MockCluster,
 ) -> None:
@@ -184,7 +184,7 @@ def test_second_drain_is_checked_after_the_first_and_no_drain_resumes_the_pause_
     assert (again.commands, again.errors) == ([], ["NODE1 is Paused, not Up."])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: MockCluster) -> None:
     new_vm = NewVm("New", NEW_ID, NODE2, size_bytes=GIB, volume=VOLUME1)
     created = lab_after(record_of(), (new_vm,)).world.cluster.last_vm_id
@@ -201,7 +201,7 @@ def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: Mo
     assert run.commands[-4:] == ["Start-VM", "Stop-VM", "Suspend-ClusterNode", "Move-ClusterVirtualMachineRole"]
 
 
-@pytest.mark.quick_cases("7", "updater")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trouble", "error"),
     [
@@ -222,7 +222,7 @@ def test_copy_has_the_first_checks_that_concern_it(trouble: str, error: str, rea
     assert "Assert-Dcom" not in copied(cluster, SetNotes(RUNS, "Stop-Computer"))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_notices_every_property_that_was_not_set(real: MockCluster) -> None:
     for case in (case for case in CASES if case.profile == "2025"):
         cluster = _imported(case)
@@ -255,7 +255,7 @@ def test_stopped_cluster_is_started_and_resumed_through_one_of_its_nodes(real: M
 # As text
 
 
-@pytest.mark.quick_cases("expand-disk-2025", "delete-snapshot-2025_0", "drain-node-2025", "new-vm-2025_0")
+@pytest.mark.slow(but=["expand-disk-2025", "delete-snapshot-2025_0", "drain-node-2025", "new-vm-2025_0"])
 @pytest.mark.parametrize("case", _ALL_CASES, ids=_name)
 def test_copy_has_the_guards_of_the_runbook(case: Case) -> None:
     rehearsal = rehearsed(replace(case.record(), collected="2026-12-20T10:00+00:00"), case.request, given=case.given)
@@ -278,7 +278,7 @@ def test_copy_has_the_guards_of_the_runbook(case: Case) -> None:
     assert not re.search(r"\$(script|global):|\bexit\b", "\n".join(map(code_of, text.splitlines())))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["2025", "2012 R2", OLD])
 def test_block_only_has_commands_of_its_release(profile: str) -> None:
     text = copied(Cluster(record_of(profile)), _EXPAND, PatchNodes((NODE1,)))

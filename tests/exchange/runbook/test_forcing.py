@@ -110,7 +110,7 @@ def _sources_with_switches() -> Iterator[tuple[Path, str]]:
             yield file, "\n".join(map(code_of, text.splitlines()))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_switch_in_the_source_is_listed_with_its_question() -> None:
     found = Counter[str]()
     unseen_files = set(_QUESTIONS_OF_FILES)
@@ -126,7 +126,7 @@ def test_every_switch_in_the_source_is_listed_with_its_question() -> None:
     assert found["Stop-VM -Force"] == 2, "Only shut_down_guest writes that, and one row of the real steps allows it."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_guest_is_forced_unasked_and_a_locked_one_is_named_otherwise() -> None:
     plain = set()
     for case in (*CASES, *MANUAL_CASES, *_CASES_WITH_GUESTS):
@@ -154,7 +154,7 @@ def _pasted(real: MockCluster, cluster: Cluster, request: Request, **quirks: Any
     return run.errors
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("quirk", ["silentGuest", "lockedGuest"])
 @pytest.mark.parametrize("force", [False, True])
 def test_guest_that_does_not_shut_down_keeps_running_unless_it_is_forced(

@@ -16,7 +16,7 @@ from tests.harness.runbooks.pasted_text import copied, real_state, step_lines
 from tests.harness.runbooks.runbook_cases import Case
 from tests.harness.runbooks.runbook_labs import lab_after, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 _NEEDS_WINRM = re.compile(r"(Get-CimInstance|Invoke-Command) (?!@query|-ComputerName \$ComputerName )")
 """Only the two functions of host.ps1 may call these, and do so for another computer."""
 _CMDLET_IN_SESSION = re.compile(r"\\\w+-\w+[^|\n]* -CimSession (?!\$CimSession )")

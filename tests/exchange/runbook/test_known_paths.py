@@ -178,21 +178,21 @@ def stored_lab(tmp_path: Path) -> Path:
     return Path(shutil.copy(STORED_LAB, tmp_path))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", VARIANTS)
 def test_no_request_has_a_made_up_path(name: str, tmp_path: Path) -> None:
     cluster = imported(variant(name), tmp_path).world.cluster
     assert_every_request_has_only_known_paths(cluster, read_folders(name), tmp_path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_request_in_a_stored_lab_has_a_path_that_was_made_up_earlier(stored_lab: Path, tmp_path: Path) -> None:
     cluster = hvgui.Lab.load(stored_lab).world.cluster
     assert vm_named(cluster, "FRESH").disks[0].path.startswith(new_files.MADE_UP_ROOT)
     assert_every_request_has_only_known_paths(cluster, read_folders(""), tmp_path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_past_of_a_stored_lab_is_replayed_whole_without_its_made_up_paths(stored_lab: Path) -> None:
     runbook = runbook_of(stored_lab)
     assert len(runbook.steps) == 9
@@ -228,7 +228,7 @@ def _later_steps(lab: Lab, vm_name: str) -> Iterator[RunbookStep]:
         yield from rehearsed_in(lab.fork(), request).runbook.steps
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("where", ["other node", "LUN", "added volume", "unread path"])
 def test_later_steps_ask_for_the_folder_too(where: str, tmp_path: Path) -> None:
     cluster = imported(variant("early collector"), tmp_path).world.cluster
@@ -255,7 +255,7 @@ def test_made_up_path_is_noticed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
         assert_only_known_paths(step_of(NewVm("New", NEW_ID, YEW), cluster), read_folders(""))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_script_writes_into_the_given_folder_and_stops_at_a_wrong_one(real: MockCluster) -> None:
     record = record_of()
     record = replace(record, nodes=tuple(replace(node, default_disk_folder="") for node in record.nodes))

@@ -33,7 +33,7 @@ from tests.harness.powershell.mock_cluster import MockCluster
 from tests.harness.powershell.mock_state import differences
 from tests.harness.runbooks.runbook_labs import LOOSE, OFF, RUNS, Rehearsed, lab_after, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 SEEDS = range(300 if os.environ.get("HVGUI_TEST_LONG") else 30)
 SWITCH = "Lab [DMZ]"

@@ -10,8 +10,9 @@ import pytest
 from tests.harness.powershell.mock_cluster import MockCluster
 from tests.harness.runbooks.runbook_sequences import run_sequence
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 @pytest.mark.parametrize(
     ("seed", "covered"), [(1, "Capacity: shrink"), (21, "Health: PowerOnNode"), (30, "Health: SetMoveType")]
 )

@@ -18,7 +18,7 @@ REQUESTS = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("job", REQUESTS)
 def test_script_reports_the_job_of_its_forecast(real, tmp_path, job):
     grove = Grove(tmp_path)
@@ -31,7 +31,7 @@ def test_script_reports_the_job_of_its_forecast(real, tmp_path, job):
     assert (timed.route.job, timed.route, timed.size_bytes) == (job, planned.route, planned.size_bytes)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_disk_without_zeros_is_not_timed_although_its_name_says_so(tmp_path):
     grove = Grove(tmp_path)
     (step,) = rehearsed(grove.cluster.record(), grove.adding("ERP", name="New-VHD -Fixed")).runbook.steps

@@ -68,7 +68,7 @@ def watched_interruptions(case: Case) -> set[str]:
         lab.until(lab.seconds + max(_STEP_SECONDS, (lab.seconds - began_seconds) / 50))
 
 
-@pytest.mark.quick_cases("restart-with-memory-2025", "turn-off-2025")
+@pytest.mark.slow(but=["restart-with-memory-2025", "turn-off-2025"])
 @pytest.mark.parametrize("case", [*CASES, *MANUAL_CASES, *_WITH_UNCLUSTERED_VM], ids=_name)
 def test_plan_names_each_vm_that_a_request_interrupts_and_all_its_work_by_hand(case: Case) -> None:
     runbook = rehearsed(case.record(), case.request, given=case.given).runbook
@@ -136,7 +136,7 @@ SEQUENCES: dict[str, tuple[tuple[Request, ...], list[list[int]]]] = {
 }
 
 
-@pytest.mark.quick_cases("off for a change")
+@pytest.mark.slow(but=["off for a change"])
 @pytest.mark.parametrize("name", SEQUENCES)
 def test_step_names_the_steps_without_which_it_would_fail(name: str) -> None:
     requests, expected = SEQUENCES[name]
@@ -146,7 +146,7 @@ def test_step_names_the_steps_without_which_it_would_fail(name: str) -> None:
     assert bool(runbook.only({len(requests)}).missing_steps) == bool(expected[-1])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_merge_depends_on_the_move_that_makes_room_for_it() -> None:
     cluster = lab_after(record_of(), (TakeSnapshot(OFF),)).world.cluster
     for vm in (cluster.vms[OFF], cluster.vms[RUNS]):
@@ -163,14 +163,14 @@ def test_merge_depends_on_the_move_that_makes_room_for_it() -> None:
     assert warning in runbook.only({4}).notes
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restart_of_a_node_depends_on_its_drain() -> None:
     runbook = rehearsed(record_of(), PatchNodes((NODE1,), offline_seconds=1.0)).runbook
     (warning,) = runbook.only(range(2, 100)).missing_steps
     assert warning == "Step 2 depends on step 1 (Drain NODE1), which is left out."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["-From", "not saved", "whole"])
 def test_script_warns_if_it_runs_without_a_step_that_is_needed(way: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), ShutDownVm(RUNS), SetProcessors(RUNS, 4))
@@ -180,7 +180,7 @@ def test_script_warns_if_it_runs_without_a_step_that_is_needed(way: str, real: M
     assert ("(Step 2): It depends on step 1, which this run leaves out" in run.said) == (way != "whole")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_command_warns_of_a_step_that_is_left_out(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     lab = Lab.new(nodes=2, vms=2)
     for request in (ShutDownVm(VmId(0)), SetProcessors(VmId(0), 3)):

@@ -212,7 +212,7 @@ def test_vms_of_the_same_name_stay_apart_when_they_differ(tmp_path: Path) -> Non
     assert [vm.memory_bytes // GIB for vm in listed.vms] == [4, 4, 8]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_million_rows_are_refused_before_they_are_read(tmp_path: Path) -> None:
     with pytest.raises(TableError, match=r"too many rows\. .* 8,000 VMs\. Export only the VMs of one cluster"):
         read(tmp_path, "VM,CPU\n" + "A,1\n" * 1_000_000 + '"not even CSV')

@@ -59,7 +59,7 @@ def _ratings(tried: HostAsCluster) -> list[Rating]:
     return [remark.rating for remark in tried.remarks if remark.rating is not Rating.IN_PROGRESS]
 
 
-@pytest.mark.quick_cases("desktop")
+@pytest.mark.slow(but=["desktop"])
 @pytest.mark.parametrize("name", HOSTS)
 def test_vms_keep_their_memory_and_migrate_and_fail_over(name: str) -> None:
     host = host_record(HOSTS[name]())

@@ -56,7 +56,7 @@ def test_same_vms_are_read_from_any_shape(content: object, tmp_path: Path) -> No
     assert not open_subjects(listed)
 
 
-@pytest.mark.quick_cases("content0")
+@pytest.mark.slow(but=["content0"])
 @pytest.mark.parametrize(
     "content",
     [

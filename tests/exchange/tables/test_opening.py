@@ -87,7 +87,7 @@ def test_too_many_vms_are_refused_from_the_first_rows(
     assert 0 < work["cells"] < (3_000 if kind == "xlsx" else 4_500), "the table has 10,000"
 
 
-@pytest.mark.quick_cases("False-headings0-xlsx")
+@pytest.mark.slow(but=["False-headings0-xlsx"])
 @every_kind
 @pytest.mark.parametrize("has_limit", [False, True])
 def test_too_many_rows_are_refused_with_only_the_headings_read(
@@ -99,7 +99,7 @@ def test_too_many_rows_are_refused_with_only_the_headings_read(
     assert 0 < work["cells"] < 1_300
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @every_kind
 def test_cluster_at_the_limit_is_chosen_from_a_table_at_the_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, headings: Sequence[str], kind: str
@@ -114,8 +114,7 @@ def test_cluster_at_the_limit_is_chosen_from_a_table_at_the_limit(
     assert listed == read(path)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("no dimension")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "is_early"),
     [

@@ -119,7 +119,7 @@ LOOK_SMALLER: dict[str, tuple[Content, str]] = {
 }
 
 
-@pytest.mark.quick_cases("target size")
+@pytest.mark.slow(but=["target size"])
 @pytest.mark.parametrize("kind", LOOK_SMALLER)
 def test_one_question_stands_between_a_guess_and_yes(tmp_path: Path, kind: str) -> None:
     content, answer = LOOK_SMALLER[kind]
@@ -129,7 +129,7 @@ def test_one_question_stands_between_a_guess_and_yes(tmp_path: Path, kind: str) 
     assert sized(tmp_path, content, answer).n_minus_1 == ("unknown" if kind == "unquoted comma" else "no")
 
 
-@pytest.mark.quick_cases("12 identical servers-12-2-8-100")
+@pytest.mark.slow(but=["12 identical servers-12-2-8-100"])
 @pytest.mark.parametrize(
     ("note", "count", "vcpus", "memory_gb", "disk_gb"),
     [
@@ -218,7 +218,7 @@ ARE_LARGER: dict[str, Content] = {
 }
 
 
-@pytest.mark.quick_cases("quantity")
+@pytest.mark.slow(but=["quantity"])
 @pytest.mark.parametrize("kind", ARE_LARGER)
 def test_larger_reading_is_taken_where_the_table_is_clear(tmp_path: Path, kind: str) -> None:
     sizing = sized(tmp_path, ARE_LARGER[kind])
@@ -239,7 +239,7 @@ MAY_BE_HOSTS = {
 }
 
 
-@pytest.mark.quick_cases("Get-VMHost")
+@pytest.mark.slow(but=["Get-VMHost"])
 @pytest.mark.parametrize("kind", MAY_BE_HOSTS)
 def test_rows_that_may_not_be_vms_get_no_yes_until_confirmed(tmp_path: Path, kind: str) -> None:
     sizing = sized(tmp_path, MAY_BE_HOSTS[kind])
@@ -269,7 +269,7 @@ MORE_DISKS: dict[str, tuple[Content, str]] = {
 }
 
 
-@pytest.mark.quick_cases("TB or GB")
+@pytest.mark.slow(but=["TB or GB"])
 @pytest.mark.parametrize("kind", MORE_DISKS)
 def test_doubt_about_disks_concerns_only_the_storage(tmp_path: Path, kind: str) -> None:
     content, answer = MORE_DISKS[kind]
@@ -418,7 +418,7 @@ def test_sheet_added_to_an_rvtools_export_is_read_too(tmp_path: Path) -> None:
     assert len(opened.read({}, {"sheet New VMs": "unused"}).vms) == 3
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("content", "cpu", "memory", "iops"),
     [(LIVE_OPTICS, (0.3, 0.9), (0.25, 0.75), (120, 900)), (AZURE_MIGRATE, (0.35, 0.35), (0.6, 0.6), (300, 300))],

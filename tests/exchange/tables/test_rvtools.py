@@ -55,7 +55,7 @@ def test_every_sheet_is_read(export: ListedInventory) -> None:
     assert export.findings == ()
 
 
-@pytest.mark.quick_cases(",-MB")
+@pytest.mark.slow(but=[",-MB"])
 @pytest.mark.parametrize("unit", ["MB", "MiB"])
 @pytest.mark.parametrize("separator", [",", ";"])
 def test_folder_of_csv_files_gives_the_same_result(
@@ -136,7 +136,7 @@ def test_export_without_vms_is_refused(tmp_path: Path, sheets: dict[str, list[Se
         workbook_of(tmp_path, **sheets)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_corrupted_bytes_never_cause_a_traceback(tmp_path: Path) -> None:
     path = write_workbook(tmp_path / "a.xlsx", rvtools_sheets(3, 1))
     whole = path.read_bytes()

@@ -9,6 +9,8 @@ from hvgui.cli import main
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.rules.knowledge.facts import source_of
 
+pytestmark = pytest.mark.slow
+
 DISK = {"kind": "fixed", "name": "log", "size": "20 GB", "volume": "Volume1"}
 
 
@@ -20,7 +22,6 @@ def lab(tmp_path: Path) -> Lab:
     return Lab.load(tmp_path / "plan.hvlab")
 
 
-@pytest.mark.thorough
 def test_storage_jobs_have_ranges_and_migrations_do_not(lab: Lab) -> None:
     forecasts = (
         lab.forecast("add-disks", vm="SQL01", disks=[DISK]),
@@ -33,7 +34,6 @@ def test_storage_jobs_have_ranges_and_migrations_do_not(lab: Lab) -> None:
     assert lab.forecast("live-migrate", vm=vm.name, to=lab.nodes[1 - vm.owner].name).time_range is None
 
 
-@pytest.mark.thorough
 def test_earlier_copy_narrows_the_range_and_an_entered_speed_ends_it(lab: Lab) -> None:
     lab.ask("enter-copy-time", san="SAN1", size="100 GB", took="200 s")
     narrowed = lab.forecast("add-disks", vm="SQL01", disks=[DISK | {"size": "50 GB"}], format=False).time_range
@@ -44,7 +44,6 @@ def test_earlier_copy_narrows_the_range_and_an_entered_speed_ends_it(lab: Lab) -
     assert lab.forecast("add-disks", vm="SQL01", disks=[DISK]).time_range is None
 
 
-@pytest.mark.thorough
 def test_copy_that_raises_the_bandwidth_makes_no_other_input_a_guess_or_a_fact(lab: Lab) -> None:
     lab.ask("enter-copy-time", san="SAN1", size="100 GB", took="20 s")
     cluster = lab.world.cluster

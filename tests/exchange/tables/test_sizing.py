@@ -158,7 +158,7 @@ def test_vm_with_more_processors_than_a_node_has_fits_nowhere() -> None:
     assert propose_node_count(machines(1, vcpus=129), plan).too_large == ("VM0",)
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(8))
 def test_proposal_is_the_smallest_number_with_n_minus_1(seed: int) -> None:
     dice = random.Random(seed)

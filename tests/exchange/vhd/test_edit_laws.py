@@ -93,7 +93,7 @@ NAMED = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(shutil.which("qemu-img") is None, reason="qemu-img isn't installed")
 @pytest.mark.parametrize(
     ("action", "ending", "options"),
@@ -222,7 +222,7 @@ def watched(work: Callable[[], None], before_call: Callable[[], None]) -> None:
         sys.setprofile(None)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", FORMATS)
 @pytest.mark.parametrize("action", NAMED)
 def test_disk_is_usable_at_every_moment_and_after_any_failure(tmp_path: Path, action: str, ending: str) -> None:

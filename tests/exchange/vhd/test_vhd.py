@@ -80,7 +80,7 @@ def test_written_data_is_read_back(tmp_path: Path, kind: VhdType) -> None:
     assert not check_disk(path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(12, 25), deadline=None)
 @given(st.lists(st.integers(0, 10**6), min_size=1, max_size=4), st.sampled_from([VhdType.FIXED, VhdType.DYNAMIC]))
 def test_chain_returns_the_latest_write(
@@ -142,7 +142,7 @@ def test_expanding_keeps_the_data(tmp_path: Path) -> None:
         expand(path, SIZE)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_merge_into_a_new_disk_and_into_the_parent(tmp_path: Path) -> None:
     layers = [random_writes(seed, SIZE) for seed in (4, 5, 6)]
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, layers[0])
@@ -237,7 +237,7 @@ def test_cancel_leaves_no_files(tmp_path: Path) -> None:
 # Real sizes
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_gigabytes_with_little_data_take_little_room(tmp_path: Path) -> None:
     """Small enough for a file system without sparse files, or for a backup that fills the holes."""
     path, copy = tmp_path / "big.vhd", tmp_path / "copy.vhd"
@@ -270,7 +270,7 @@ def test_qemu_reads_the_same_data(tmp_path: Path, kind: VhdType) -> None:
     assert told.returncode == 0, told.stdout + told.stderr
 
 
-@pytest.mark.quick_cases("9441280")
+@pytest.mark.slow(but=["9441280"])
 @pytest.mark.skipif(QEMU is None, reason="qemu-img isn't installed")
 @pytest.mark.parametrize("size", [SIZE, 127 * GIB, 2040 * GIB])
 def test_qemu_reads_the_start_of_large_disks(tmp_path: Path, size: int) -> None:
@@ -412,7 +412,7 @@ def child(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return written(folder / "child.avhd", VhdType.DIFFERENCING, 5 * MIB, [(0, b"\2" * 4096)], base)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(100, 300), deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 3200), st.integers(0, 255)), min_size=1, max_size=4), st.booleans())
 def test_mutated_file_is_readable_or_gives_a_clear_error(

@@ -118,7 +118,7 @@ def test_disk_written_by_qemu_is_read_and_converted_both_ways(tmp_path: Path, ki
     assert "identical" in qemu("compare", "-f", "vhdx", "-F", "vhdx", again, theirs)
 
 
-@pytest.mark.quick_cases("3145728")
+@pytest.mark.slow(but=["3145728"])
 @needs_qemu
 @pytest.mark.parametrize("size", [3 * MIB, 127 * GIB, 64 * TIB])
 def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) -> None:
@@ -130,7 +130,7 @@ def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) ->
     assert path.stat().st_size <= 20 * MIB
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     """Zeros in a child hide the parent's data, both in part of a block and in a whole block."""
     layers = [writes(3), [*writes(4), (2 * MIB, bytes(2 * MIB))], [*writes(5), (64 * KIB, bytes(8 * KIB))]]
@@ -151,7 +151,7 @@ def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     assert files[-1].read_buffer(SIZE) == whole
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
     layers = [writes(6), writes(7), writes(8)]
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, layers[0])
@@ -238,7 +238,7 @@ def damage_both_copies(first: int, second: int, data: bytes) -> Callable[[Path],
     return harm
 
 
-@pytest.mark.quick_cases("harm-header-it has no header")
+@pytest.mark.slow(but=["harm-header-it has no header"])
 @pytest.mark.parametrize(
     ("harm", "where", "sentence"),
     [
@@ -276,7 +276,7 @@ def test_damage_gives_a_clear_error(tmp_path: Path, harm: Callable[[Path], None]
     assert sentence in damage.what
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_damaged_file_is_readable_or_gives_a_clear_error(tmp_path: Path) -> None:
     """Bits are flipped in the structures and the checksums are fixed up. Wrong values must not cost time or memory."""
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, [(0, b"\1" * 512)])

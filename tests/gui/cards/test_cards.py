@@ -62,7 +62,7 @@ def _overlap(one: QRectF, other: QRectF) -> bool:
     return one.adjusted(0.01, 0.01, -0.01, -0.01).intersects(other)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.lists(st.dictionaries(st.integers(0, 25), st.sampled_from((1, 2, 8, 16, 64))), min_size=1, max_size=5))
 def test_tile_area_reflects_memory_and_tiles_never_overlap(steps: list[dict[int, int]]) -> None:
@@ -88,7 +88,7 @@ def test_every_tile_has_room_for_its_name_while_memory_is_free(count: int, heigh
         assert max(rect.bottom() for rect in layout.cards[0].rects) < layout.cards[0].well.bottom() - 10
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.lists(st.dictionaries(st.integers(0, 90), st.sampled_from((1, 2, 8, 16, 64))), min_size=1, max_size=4))
 def test_named_tiles_stay_in_their_card_and_in_their_places(steps: list[dict[int, int]]) -> None:
@@ -299,7 +299,7 @@ def test_screen_readers_find_every_card_tile_and_volume_by_name(view: CardsView)
     assert names == {"HOST0", "HOST1", "VM0, 128 GB", "VM1, 96 GB", "VM2, 128 GB", "Volume1, 5 of 10 TB, HOST0"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_focused_square_is_announced_among_thousands(
     qtbot: QtBot, view: CardsView, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -395,7 +395,7 @@ def test_free_memory_in_the_head_of_a_card_is_never_cut(
         assert written.keys() >= {"18.3 GB will be free", "14 % (assumed)"}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.lists(st.sampled_from((None, *VmRole)), max_size=9), st.sampled_from((1, 4, 30)), st.integers(0, 400))
 def test_card_of_a_job_shows_each_vm_once_and_cuts_no_name(kinds: list[VmRole | None], times: int, height: int) -> None:

@@ -46,6 +46,8 @@ from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.window.mock_session import MockSession
 
+pytestmark = pytest.mark.slow
+
 MAX_CHECKS = 1_000
 """Per turn of the event loop, which may run a slice of several jobs."""
 _MAX_CALLS_PER_VM = {
@@ -139,7 +141,6 @@ def choose_all(window: MainWindow) -> None:
     assert len(window.context.vms()) == 1000
 
 
-@pytest.mark.thorough
 def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     settle(qtbot, window)
     turns.most = 0
@@ -160,7 +161,6 @@ def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: 
     assert turns.most <= MAX_CHECKS
 
 
-@pytest.mark.thorough
 def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     choose_all(window)
     settle(qtbot, window)
@@ -174,8 +174,6 @@ def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWi
     assert 0 < turns.most <= MAX_CHECKS
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     choose_all(window)
     settle(qtbot, window)
@@ -193,7 +191,6 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_command_on_all_vms_is_sent_to_each_eligible_one(
     qtbot: QtBot, window: MainWindow, turns: Turns, session: MockSession
 ) -> None:
@@ -211,7 +208,6 @@ def test_command_on_all_vms_is_sent_to_each_eligible_one(
     assert turns.most <= MAX_CHECKS
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(3))
 def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow, seed: int) -> None:
     """Checking a few VMs at once, many in slices, or again after a change gives the same verdicts as
@@ -235,7 +231,6 @@ def _availabilities(window: MainWindow) -> dict[str, bool]:
     return {one.id: window.registry.checker.availability(one).enabled for one in COMMANDS}
 
 
-@pytest.mark.thorough
 def test_change_is_noticed_while_other_vms_keep_changing(
     qtbot: QtBot, window: MainWindow, session: MockSession
 ) -> None:
@@ -302,8 +297,6 @@ def _calls_per_click(qtbot: QtBot, qapp: QApplication, record: ClusterRecord) ->
     return counts
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_clicks_make_few_calls_for_each_further_vm(qtbot: QtBot, qapp: QApplication) -> None:
     record = on_release(sample("r2-maximum"), PROFILES["2025"])
     # The first round also imports the dialogs and fills caches.
@@ -312,7 +305,6 @@ def test_clicks_make_few_calls_for_each_further_vm(qtbot: QtBot, qapp: QApplicat
     assert {name: calls for name, calls in per_vm.items() if calls > _MAX_CALLS_PER_VM[name]} == {}
 
 
-@pytest.mark.thorough
 def test_palette_of_a_large_cluster_gets_its_choices_in_steps(qtbot: QtBot, window: MainWindow) -> None:
     window.services.show_palette()
     palette = window.findChild(CommandPalette)
@@ -323,7 +315,6 @@ def test_palette_of_a_large_cluster_gets_its_choices_in_steps(qtbot: QtBot, wind
     palette.close()
 
 
-@pytest.mark.thorough
 def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window: MainWindow) -> None:
     choose_all(window)
     window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None)
@@ -340,7 +331,6 @@ def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window
     settings.close()
 
 
-@pytest.mark.thorough
 def test_powershell_of_many_vms_is_only_written_when_it_is_copied(qtbot: QtBot, window: MainWindow) -> None:
     table = window.panes.details.tables["vms"]
     table.choose(vm_ref(vm.id) for vm in window.context.cluster.vms.values() if vm.is_running and vm.id < 200)
@@ -354,7 +344,6 @@ def test_powershell_of_many_vms_is_only_written_when_it_is_copied(qtbot: QtBot, 
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_key_in_add_disk_goes_through_the_disks_of_the_volume_once(window: MainWindow) -> None:
     window.panes.reveal(vm_ref(VmId(0)))
     window.registry.give(BY_ID["vm.add-disk"])
@@ -365,7 +354,6 @@ def test_key_in_add_disk_goes_through_the_disks_of_the_volume_once(window: MainW
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_neighboring_rows_are_selected_as_one_range(window: MainWindow) -> None:
     table = window.panes.details.tables["vms"]
     rows = (*table.model().rows[:400], *table.model().rows[401:])

@@ -7,8 +7,9 @@ import pytest
 from hvgui.requests.findings.damage import does_damage
 from tests.harness.inventories.read_in_full import full_inventory, imported, vm_in
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 @pytest.mark.parametrize(("state", "asks"), [("Paused", False), ("PausedCritical", True)])
 def test_resume_asks_if_the_cause_of_the_pause_is_unknown(state: str, asks: bool, tmp_path: Path) -> None:
     inventory = full_inventory()

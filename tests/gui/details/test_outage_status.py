@@ -50,7 +50,7 @@ def _catch_up(bridge: Bridge, view: ClusterView) -> None:
     view.flush()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failed_lun_is_named_for_its_vm_and_counted_for_the_cluster(
     office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:

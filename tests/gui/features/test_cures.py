@@ -31,7 +31,7 @@ from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 from tests.harness.engine.storage_labs import busy_guest, storage_record
 
-SEEDS = [*range(8), *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(8, 60))]
+SEEDS = [*range(8), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(8, 60))]
 
 
 def _tight_record(dice):
@@ -142,7 +142,7 @@ def _import_draft(cluster, choices):
     return import_job.draft_of(planning.plan)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("node", "count", "label"),
     [(None, 8, "Make 6 copies"), (NODE1, 4, "Use the best node for each"), (NODE1, 8, "Make 2 copies")],

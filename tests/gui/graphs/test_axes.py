@@ -67,7 +67,7 @@ def test_a_comparison_counts_from_its_own_beginning() -> None:
     assert [label for _, label in time_ticks(Clock.SINCE, 0, 40, 5)] == ["0 s", "10 s", "20 s", "30 s", "40 s"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.floats(0, 1e6), st.floats(0.1, 1e7), st.floats(0, 1), st.integers(2, 24))
 def test_every_time_axis_has_one_unit_and_no_label_twice(start: float, span: float, share: float, most: int) -> None:
     origin = start + share * span

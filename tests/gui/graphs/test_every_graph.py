@@ -9,7 +9,7 @@ import pytest
 
 import hvgui
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _PACKAGE = Path(hvgui.__file__).parent
 _DIAGRAMS = {

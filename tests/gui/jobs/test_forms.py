@@ -46,6 +46,8 @@ from tests.harness.window.form_inputs import FormInput, inputs_of, other_control
 from tests.harness.window.mock_session import MockSession
 from tests.harness.window.user_actions import run_command, visible_widget
 
+pytestmark = pytest.mark.slow
+
 HERE = "tests/gui/jobs/test_forms.py"
 VM = vm_ref(WITH_CHECKPOINTS)
 NODE = node_ref(NodeId(0))

@@ -27,14 +27,14 @@ assert "hvgui.gui.jobs.job" not in sys.modules
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_menus_and_panes_import_no_job():
     child = subprocess.run([sys.executable, "-c", _LOAD_MENUS_AND_PANES], capture_output=True, text=True, check=False)
     assert child.returncode == 0, child.stderr
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_each_entry_names_its_job_and_the_words_for_it():
     for entry in JOB_KINDS.entries:
         job_class = entry.load_job()
@@ -96,7 +96,7 @@ def test_operation_is_shown_on_the_pages_that_its_entry_names(lab, request_name,
     assert {ref for ref in refs if _is_page_of_operation(lab.bridge, ref, operation)} == pages
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_window_hands_the_kinds_to_the_lab_that_it_shows(window):
     bridge = window.context.bridge
     open_jobs_of(bridge).kinds = JobKinds()

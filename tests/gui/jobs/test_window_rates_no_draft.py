@@ -10,6 +10,8 @@ import pytest
 
 import hvgui
 
+pytestmark = pytest.mark.slow
+
 GUI = Path(hvgui.__file__).parent / "gui"
 _RATING_FUNCTIONS = {"at_most_amber", "caveats_of_job", "rated", "with_afterward", "with_caveats", "with_color_of_harm"}
 _OTHER_QUESTIONS = {
@@ -30,7 +32,6 @@ def _imports_rating_function(path: Path) -> bool:
     return any(alias.name in _RATING_FUNCTIONS for node in imports for alias in node.names)
 
 
-@pytest.mark.extended
 @pytest.mark.checklist
 def test_only_other_questions_are_rated_in_the_window():
     rating = {path.relative_to(GUI).as_posix() for path in GUI.rglob("*.py") if _imports_rating_function(path)}

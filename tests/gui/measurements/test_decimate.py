@@ -11,7 +11,7 @@ from hvgui.gui.measurements.ring_buffers import decimate
 LINES = arrays(np.float64, st.integers(0, 400), elements=st.floats(-1e9, 1e9))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(LINES, st.integers(1, 60))
 def test_each_pixel_column_keeps_its_minimum_and_maximum(values: np.ndarray, columns: int) -> None:
     times = np.arange(len(values), dtype=float)

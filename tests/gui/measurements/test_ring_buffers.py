@@ -21,7 +21,7 @@ def test_a_ring_holds_the_last_rows_in_their_order(capacity: int, values: list[f
     assert len(ring) == min(len(values), capacity)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.integers(2, 9), st.integers(1, 200))
 def test_a_thinning_ring_reaches_from_the_first_row_to_the_last(capacity: int, rows: int) -> None:
     ring = ThinningRing(capacity, 1)

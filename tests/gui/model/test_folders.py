@@ -22,6 +22,8 @@ from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_as_mime
 from hvgui.gui.widgets.question import QuestionDialog
 from tests.harness.window.mock_session import MockSession
 
+pytestmark = pytest.mark.slow
+
 SERVICES = Ref(Kind.SERVICES)
 
 
@@ -79,7 +81,6 @@ def _choose_folder(window: MainWindow, title: str) -> None:
     QTest.keyClick(line, Qt.Key.Key_Return)
 
 
-@pytest.mark.thorough
 def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
     qtbot: QtBot, window: MainWindow, mock_session: MockSession
 ) -> None:
@@ -109,7 +110,6 @@ def _question(window: MainWindow) -> QuestionDialog:
     return next(question for question in window.findChildren(QuestionDialog) if question.isVisible())
 
 
-@pytest.mark.thorough
 def test_search_is_saved_changed_and_renamed_in_questions(qtbot: QtBot, window: MainWindow, folders: Folders) -> None:
     folders.typed = "SQL0"
     window.registry.actions["search.save"].trigger()
@@ -128,7 +128,6 @@ def test_search_is_saved_changed_and_renamed_in_questions(qtbot: QtBot, window: 
     assert saved == [("First", "SQL01"), ("state:off", "state:off")]
 
 
-@pytest.mark.thorough
 def test_folder_is_moved_from_the_question_that_renames_it(qtbot: QtBot, window: MainWindow, folders: Folders) -> None:
     outer = folders.add_folder("Web")
     inner = folders.add_folder("Shop")
@@ -140,7 +139,6 @@ def test_folder_is_moved_from_the_question_that_renames_it(qtbot: QtBot, window:
     assert folders.folders[inner.number].above == outer.number
 
 
-@pytest.mark.thorough
 def test_folder_needs_a_name_that_is_free_where_it_is(folders: Folders) -> None:
     first = folders.add_folder("Web")
     assert folders.why_not("", Ref(Kind.FOLDER))
@@ -160,7 +158,6 @@ def _drop(window: MainWindow, vms: tuple[VmId, ...], on: Ref) -> None:
     QApplication.sendEvent(tree.viewport(), QDropEvent(place, move, data, left, none))
 
 
-@pytest.mark.extended
 def test_vms_are_dragged_into_a_folder_and_out_again(window: MainWindow, folders: Folders) -> None:
     web = folders.add_folder("Web")
     vms = tuple(ref.vm for ref in _vms(window, "WEB01", "WEB02"))
@@ -171,7 +168,6 @@ def test_vms_are_dragged_into_a_folder_and_out_again(window: MainWindow, folders
     assert "WEB01" in _below(window, SERVICES)
 
 
-@pytest.mark.extended
 def test_folders_are_dragged_into_folders_and_never_into_themselves(window: MainWindow, folders: Folders) -> None:
     outer, inner = folders.add_folder("Databases"), folders.add_folder("Test")
     model = _model(window)
@@ -187,7 +183,6 @@ def test_folders_are_dragged_into_folders_and_never_into_themselves(window: Main
     assert _below(window, outer) == [window.context.cluster.vms[VmId(0)].name]
 
 
-@pytest.mark.thorough
 def test_saved_search_shows_the_vms_that_match_now(
     qtbot: QtBot, window: MainWindow, view: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -212,7 +207,6 @@ def test_saved_search_shows_the_vms_that_match_now(
     assert "Turned off" not in _below(window, SERVICES)
 
 
-@pytest.mark.extended
 def test_filter_and_palette_find_folders_and_searches(window: MainWindow, folders: Folders) -> None:
     databases = folders.add_folder("Ledgers")
     folders.put([window.context.cluster.vms[_vms(window, "SQL01")[0].vm]], databases.number)
@@ -227,7 +221,6 @@ def test_filter_and_palette_find_folders_and_searches(window: MainWindow, folder
     assert [one.ref for one in found if isinstance(one, ObjectEntry)] == [Ref(Kind.SEARCH, 1), databases]
 
 
-@pytest.mark.extended
 def test_folders_are_restored_with_the_lab(
     window: MainWindow, folders: Folders, mock_session: MockSession, view: ClusterView
 ) -> None:
@@ -239,7 +232,6 @@ def test_folders_are_restored_with_the_lab(
     assert again.folder_of(window.context.cluster.vms[VmId(3)]) == databases.number
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "text",
     [
@@ -256,7 +248,6 @@ def test_foreign_or_newer_arrangement_is_tolerated(mock_session: MockSession, te
     assert len(folders.below(0)) == min(1, len(folders.folders))
 
 
-@pytest.mark.thorough
 def test_vms_in_a_folder_stay_below_their_nodes(window: MainWindow, folders: Folders) -> None:
     cluster, folder = window.context.cluster, folders.add_folder("First ten")
     folders.put(list(cluster.vms.values())[:10], folder.number)
@@ -264,7 +255,6 @@ def test_vms_in_a_folder_stay_below_their_nodes(window: MainWindow, folders: Fol
     assert len(_below(window, node_ref(0))) == len(cluster.vms_on(NodeId(0)))
 
 
-@pytest.mark.thorough
 def test_menu_of_a_folder_has_its_commands(window: MainWindow, folders: Folders) -> None:
     assert window.panes is not None
     window.panes.reveal(folders.add_folder("Web"))

@@ -78,7 +78,7 @@ def _rates_an_icon(node: ast.AST) -> bool:
     return any(word in code for word in ("rating", "tone", "tint"))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_view_makes_a_look_of_its_own() -> None:
     with_own_icons = set()
     with_private_imports = set()
@@ -116,7 +116,7 @@ def _own_icon_names(code: str, all_icons: set[str]) -> Iterator[str]:
                 yield from texts & all_icons
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_view_chooses_an_icon_for_a_kind_of_object() -> None:
     icons = {path.stem for path in shipped_file("icons").glob("*.svg")} - _ALSO_FIELDS
     assert list(_own_icon_names('{"volume": "folders"}', icons)) == ["folders"]
@@ -129,7 +129,7 @@ def test_no_view_chooses_an_icon_for_a_kind_of_object() -> None:
     assert found == set(_NAMES_OF_OTHER_THINGS), "use Kind.icon or look_of"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("lab", ["todays-business", "hyperconverged"])
 def test_sound_object_has_the_icon_of_its_kind(lab: str) -> None:
     cluster = Cluster(sample(lab))

@@ -39,7 +39,7 @@ def test_hundreds_of_incidents_stay_seen() -> None:
     assert list(filter(visit("ours.hvrec").is_new, accounts)) == accounts[-1:]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_damaged_setting_counts_as_no_look() -> None:
     remember("incidents/looks", '{"a": 1')
     assert visit("ours.hvrec").time_ns is None

@@ -121,7 +121,7 @@ def _random_request(lab: Lab, dice: Random) -> Request:
     return dice.choice(choices)
 
 
-@pytest.mark.quick_cases("0", "1")
+@pytest.mark.slow(but=["0", "1"])
 @pytest.mark.parametrize("seed", range(short_or_long(20, 300)))
 def test_bands_cover_exactly_the_seconds_in_which_the_vm_did_not_run(seed: int) -> None:
     dice = Random(seed)

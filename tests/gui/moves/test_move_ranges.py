@@ -26,7 +26,7 @@ from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.request_cases.disk_cases import Grove
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
     grove = Grove(tmp_path)
     cluster = grove.cluster
@@ -50,7 +50,7 @@ def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
     assert not answers(0.1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("timeouts", "words"), [(1.1, "connections may be lost"), (3.0, "connections lost")])
 def test_row_only_says_that_connections_are_lost_if_the_fast_end_loses_them(tmp_path, timeouts, words):
     grove = Grove(tmp_path)

@@ -14,6 +14,8 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.requests.vms.settings import ChangeTags
 from tests.harness.window.mock_session import MockSession
 
+pytestmark = pytest.mark.slow
+
 FIRST, SECOND = VmId(0), VmId(1)
 
 
@@ -42,7 +44,6 @@ def _click(qtbot: QtBot, dialog: SettingsWindow, tag: str) -> None:
     qtbot.mouseClick(ticks.viewport(), Qt.MouseButton.LeftButton, pos=QPoint(place.left() + 10, place.center().y()))
 
 
-@pytest.mark.extended
 def test_tags_that_only_some_vms_have_are_partially_checked(dialog: SettingsWindow) -> None:
     ticks = _ticks(dialog)
     states = {ticks.item(row).text(): ticks.item(row).checkState() for row in range(ticks.count())}
@@ -53,7 +54,6 @@ def test_tags_that_only_some_vms_have_are_partially_checked(dialog: SettingsWind
     assert dialog.windowTitle() == "Settings - 2 virtual machines"
 
 
-@pytest.mark.thorough
 def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: SettingsWindow, mock_session: MockSession) -> None:
     _click(qtbot, dialog, "web")
     _click(qtbot, dialog, "sales")
@@ -68,7 +68,6 @@ def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: SettingsWin
     }
 
 
-@pytest.mark.extended
 def test_untouched_partial_check_leaves_the_tag_unchanged(
     qtbot: QtBot, dialog: SettingsWindow, mock_session: MockSession
 ) -> None:

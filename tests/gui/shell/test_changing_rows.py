@@ -20,6 +20,8 @@ from hvgui.gui.tables import cells
 from hvgui.gui.tables.tree_model import TreeModel
 from tests.harness.window.mock_session import MockSession
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(int(os.environ.get("HVGUI_ROW_SEEDS", "1")))
 _ONLY = QItemSelectionModel.SelectionFlag.ClearAndSelect
 _TOGGLE = QItemSelectionModel.SelectionFlag.Toggle | QItemSelectionModel.SelectionFlag.Rows
@@ -126,7 +128,6 @@ def _read_aloud(view: QTreeView) -> None:
             cell.text(QAccessible.Text.Name)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", SEEDS)
 def test_selection_expansion_and_old_indexes_survive_random_changes(
     window: MainWindow, mock_session: MockSession, seed: int, monkeypatch: pytest.MonkeyPatch
@@ -171,7 +172,6 @@ def test_selection_expansion_and_old_indexes_survive_random_changes(
             QApplication.processEvents()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("in_tree", [True, False])
 def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, mock_session: MockSession, in_tree: bool) -> None:
     changes, first = Changes(window, mock_session, 0), mock_session.cluster.vms[VmId(0)]
@@ -196,7 +196,6 @@ def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, mock_sessio
     assert max(kept) < 100
 
 
-@pytest.mark.thorough
 def test_items_that_indexes_point_to_are_never_deleted_and_do_not_pile_up(window: MainWindow) -> None:
     model, line = window.panes.model, window.panes.inventory.line
     seen = {}

@@ -7,6 +7,8 @@ import pytest
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepGoal
 from hvgui.gui.shell.following.connecting import follow_practice_cluster
 
+pytestmark = pytest.mark.slow
+
 
 def _recorded(session, step):
     """Only the session's own thread may write to its recording."""
@@ -15,7 +17,6 @@ def _recorded(session, step):
     return answer.result(60)
 
 
-@pytest.mark.thorough
 def test_practice_cluster_says_that_it_has_started_over_if_steps_were_carried_out_on_it() -> None:
     notices = []
     for number in "12":

@@ -43,7 +43,7 @@ def test_failure_is_explained_saved_and_gone_after_its_remedy(
     window.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_practice_cluster_is_checked_without_powershell(qtbot, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connect_dialog, "find_powershell", lambda: None)
     page = ConnectPage(print, "", "")

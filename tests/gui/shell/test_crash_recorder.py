@@ -24,7 +24,7 @@ def handler(monkeypatch: pytest.MonkeyPatch) -> Mock:
     return mock
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_real_crash_without_stderr_is_collected_once(tmp_path: Path) -> None:
     program = (
         "import pathlib, signal, sys\n"

@@ -35,7 +35,7 @@ def window(qtbot: QtBot, qapp: QApplication, office_bridge: Bridge) -> MainWindo
     return made
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_refusal_shows_a_persistent_notice(window: MainWindow, office_bridge: Bridge) -> None:
     vm = next(iter(office_bridge.cluster.vms.values()))
     office_bridge.submit(StartVm(vm=vm.id))
@@ -97,7 +97,7 @@ def test_automatic_garbage_collection_is_restored(qapp: QApplication) -> None:
     gc.disable()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_f6_cycles_through_the_panes(qtbot: QtBot, window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None

@@ -60,7 +60,7 @@ print(max(steps), "numpy" in sys.modules, builtins.__import__.__name__)
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_few_modules_are_imported_before_the_first_paint_and_in_each_step_after_it(tmp_path: Path) -> None:
     home = {name: str(tmp_path) for name in ("XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "HOME")}
@@ -92,7 +92,7 @@ def early(qtbot: QtBot, qapp: QApplication, monkeypatch: pytest.MonkeyPatch) -> 
     window.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_window_looks_the_same_before_and_after_the_commands_are_loaded(early: MainWindow) -> None:
     before = early.grab().toImage()
     assert early.registry.actions
@@ -110,7 +110,7 @@ def test_action_is_created_once_and_only_when_it_is_needed(early: MainWindow) ->
     assert actions[min(waiting)] is first
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_shortcut_works_before_the_commands_are_loaded(qtbot: QtBot, early: MainWindow) -> None:
     qtbot.keyClick(early.focusWidget(), Qt.Key.Key_O, Qt.KeyboardModifier.ControlModifier)
     early.findChild(QFileDialog).reject()
@@ -134,12 +134,12 @@ def test_start_page_has_every_sample_with_its_title(early: MainWindow) -> None:
     assert titles == {f"welcome {one.name}": one.title for one in sample_infos()}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pages_of_health_and_capacity_are_not_built_with_the_lab(window: MainWindow) -> None:
     assert [window.findChild(kind)._page for kind in (HealthTab, CapacityTab)] == [None, None]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_votes_are_built_when_they_are_opened_and_have_their_own_help(window: MainWindow) -> None:
     details = window.panes.details
     assert details.findChild(VotesPanel) is None
@@ -148,7 +148,7 @@ def test_votes_are_built_when_they_are_opened_and_have_their_own_help(window: Ma
     assert topic_of_page(details.health.page.shown_panel, Kind.CLUSTER) == "quorum"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_before(window: MainWindow) -> None:
     panes = window.panes
     assert panes.details.findChild(EventArea) is None
@@ -162,7 +162,7 @@ def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_befor
     assert window.notice.text == "Passed on"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_lab_opens_without_the_modules_of_its_long_questions_and_of_following() -> None:
     code = "import sys, hvgui.lab.running.session, hvgui.gui.shell.panes.lab_panes; print(*sys.modules)"
@@ -178,7 +178,7 @@ def test_lab_opens_without_the_modules_of_its_long_questions_and_of_following() 
     assert [name for name in child.stdout.split() if name.startswith(later)] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_the_overview_does_not_wait_for_pyqtgraph() -> None:
     code = "import sys, hvgui.gui.features.overview.tab; print('pyqtgraph' in sys.modules)"
@@ -205,8 +205,7 @@ print("pyqtgraph" in sys.modules, all(one.thread() is application.thread() for o
 """
 
 
-@pytest.mark.thorough
-@pytest.mark.release
+@pytest.mark.slow
 @needs_lazy_imports
 def test_preloading_imports_pyqtgraph_later_and_leaves_no_object_on_another_thread() -> None:
     child = subprocess.run([sys.executable, "-c", _PRELOAD], capture_output=True, text=True, check=True, timeout=120)

@@ -43,7 +43,7 @@ def test_line_has_a_gap_only_where_readings_are_missing() -> None:
     assert not len(gap_moments(np.empty(0)))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("own_file", "texts"), [("followed_texts.py", FOLLOWED_TEXTS), ("host_texts.py", HOST_TEXTS)])
 def test_every_replaced_text_exists_and_needs_no_other_values(own_file: str, texts: dict[str, str]) -> None:
     files = (path for path in Path(hvgui.gui.__file__).parent.rglob("*.py") if path.name != own_file)

@@ -148,7 +148,7 @@ def test_the_guide_names_commands_as_the_window_does() -> None:
             assert keys in titles[name].split(", "), f"{path.name}: {name} has {titles[name]}"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
     """Bold text must be the label of a command, a tab, a page, a field or a sample."""
     texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS
@@ -165,7 +165,7 @@ def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
         assert labels <= texts, f"{path.name}: {sorted(labels - texts)}"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pages_are_turned_and_links_followed(qtbot: QtBot, guide: GuideWindow) -> None:
     text, pages = guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     assert text is not None and pages is not None
@@ -191,7 +191,7 @@ def test_pages_are_turned_and_links_followed(qtbot: QtBot, guide: GuideWindow) -
     assert pages.currentItem().text(0) == "Migrate virtual machines"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_the_current_part_is_expanded_until_another_is_clicked(qtbot: QtBot, guide: GuideWindow) -> None:
     text, tree = guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     parts = [tree.topLevelItem(row) for row in range(tree.topLevelItemCount())]
@@ -210,7 +210,7 @@ def test_only_the_current_part_is_expanded_until_another_is_clicked(qtbot: QtBot
     assert text.toPlainText().startswith("Quorum")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_search_keeps_only_matching_pages(qtbot: QtBot, guide: GuideWindow) -> None:
     search, text, pages = guide.findChild(QLineEdit), guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     assert search is not None and text is not None and pages is not None
@@ -237,7 +237,7 @@ def test_search_keeps_only_matching_pages(qtbot: QtBot, guide: GuideWindow) -> N
         assert text.textCursor().selectedText().casefold() in (word.casefold(), word.split()[0].casefold())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_about_names_every_part_with_version_and_licence(qtbot: QtBot) -> None:
     parent = QWidget()
     qtbot.addWidget(parent)

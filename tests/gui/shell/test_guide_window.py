@@ -9,6 +9,8 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.shell.help.guide import GuidePage, GuideWindow, guide_pages
 
+pytestmark = pytest.mark.slow
+
 PATHS = {page.name: page.path for page in guide_pages()}
 
 
@@ -24,7 +26,6 @@ def guide(qtbot: QtBot) -> Iterator[GuideWindow]:
     made.close()
 
 
-@pytest.mark.thorough
 def test_back_returns_from_links_and_searches_by_button_key_and_mouse(qtbot: QtBot, guide: GuideWindow) -> None:
     text, back = guide.findChild(GuidePage), guide.findChild(QPushButton, "guide back")
     qtbot.waitUntil(guide.isActiveWindow)
@@ -42,7 +43,6 @@ def test_back_returns_from_links_and_searches_by_button_key_and_mouse(qtbot: QtB
     assert not back.isEnabled()
 
 
-@pytest.mark.extended
 def test_search_says_when_it_finds_nothing_and_corrects_typos(guide: GuideWindow) -> None:
     search, found = guide.findChild(QLineEdit), guide.findChild(QLabel, "guide found")
     search.setText("xylophone")

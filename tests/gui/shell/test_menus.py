@@ -131,7 +131,7 @@ def test_every_command_has_a_menu_location() -> None:
         assert all(BY_ID[one].is_global or kind in BY_ID[one].on for one in commands_in(layout)), kind
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
         "[Live migrate...] [Add disk...] [Import with new ID...] [Dynamic Memory...] / "
@@ -158,7 +158,7 @@ def _vm_menus(window: MainWindow, *refs: Ref) -> list[list[str]]:
     return [[action.objectName() for action in _entries(menu)] for menu in (context_menu, in_bar)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_four_dialogs_come_first_and_a_running_job_below_them(window: MainWindow) -> None:
     four = ["vm.live-migrate-ask", "vm.add-disk", "file.import-vm", "vm.memory"]
     cluster = window.context.cluster
@@ -180,7 +180,7 @@ def test_four_dialogs_come_first_and_a_running_job_below_them(window: MainWindow
     assert "task.cancel" not in _ids(_menu(window, off))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_migrate_opens_for_a_vm_that_can_only_be_quick_migrated(window: MainWindow) -> None:
     cluster = window.context.cluster
     vm = cluster.vms[_vm(window).vm]
@@ -193,7 +193,7 @@ def test_migrate_opens_for_a_vm_that_can_only_be_quick_migrated(window: MainWind
     assert _entries(_menu(window, vm_ref(vm.id)))[0].isEnabled()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_menus_have_one_level_and_a_reason_for_each_gray_entry(window: MainWindow) -> None:
     things = (Ref(kind, 0) for kind in (Kind.LUN, Kind.SAN, Kind.NETWORK, Kind.NODES, Kind.SERVICES, Kind.STORAGE))
     refs = (_vm(window), _vm(window, VmState.OFF), node_ref(0), _CLUSTER, _VOLUME, link_ref(0, 0), *things)
@@ -218,7 +218,7 @@ def _written_reasons(menu: QMenu) -> list[str]:
     return [row.reason for row in menu.findChildren(ReasonRow)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_obvious_reasons_are_only_tooltips(window: MainWindow) -> None:
     assert not any(
         "because it is off" in reason for reason in _written_reasons(_menu(window, _vm(window, VmState.OFF)))
@@ -231,7 +231,7 @@ def test_obvious_reasons_are_only_tooltips(window: MainWindow) -> None:
     assert "Select a virtual machine first." in window.registry.actions["vm.settings"].toolTip()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_other_reasons_are_written_in_the_menu(window: MainWindow) -> None:
     assert any("Can't evict" in reason for reason in _written_reasons(_menu(window, node_ref(0))))
 
@@ -247,7 +247,7 @@ def _places(menu: QMenu) -> list[object]:
     return places
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_entries_keep_their_places_in_every_state(window: MainWindow) -> None:
     cluster = window.context.cluster
     running, node = cluster.vms[_vm(window).vm], cluster.nodes[NodeId(0)]
@@ -263,7 +263,7 @@ def test_entries_keep_their_places_in_every_state(window: MainWindow) -> None:
         assert [_places(_menu(window, ref)) for ref in refs] == usual, record.state
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_opposites_are_one_entry_unless_several_objects_need_both(
     window: MainWindow, mock_session: MockSession
 ) -> None:
@@ -277,7 +277,7 @@ def test_opposites_are_one_entry_unless_several_objects_need_both(
     assert "node.drain" in _ids(menu), "a node that was only paused can still be drained"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("office", ["2008 R2"], indirect=True)
 def test_unsupported_commands_are_hidden_and_found_with_their_required_release(window: MainWindow) -> None:
     assert _ids(_menu(window, _vm(window))).isdisjoint({"vm.memory", "vm.move-storage", "vm.connect"})
@@ -288,7 +288,7 @@ def test_unsupported_commands_are_hidden_and_found_with_their_required_release(w
         assert model.entry(0).reason == f"Needs Windows Server {first} or later. This cluster runs 2008 R2."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("office", ["2008 R2", "2025"], indirect=True)
 def test_palette_finds_every_command_by_its_title(window: MainWindow) -> None:
     window.context.refs = (_CLUSTER,)
@@ -300,12 +300,12 @@ def test_palette_finds_every_command_by_its_title(window: MainWindow) -> None:
         assert is_found is not command.needs_host, command.id
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_shortcuts_work_before_any_menu_was_opened(window: MainWindow) -> None:
     assert {one.id for one in COMMANDS if one.shortcut} <= {action.objectName() for action in window.actions()}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("office", ["2008 R2", "2025"], indirect=True)
 def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_parts(
     window: MainWindow, request: pytest.FixtureRequest
@@ -335,7 +335,7 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
         assert first.command.id + (f"#{first.page.id}" if first.page else "") == wanted, typed
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_dark_mode_finds_only_the_dark_theme(window: MainWindow) -> None:
     model = PaletteModel(entries(window.registry), window.context.cluster_view)
     for typed in ("dark", "dark mode"):
@@ -344,7 +344,7 @@ def test_dark_mode_finds_only_the_dark_theme(window: MainWindow) -> None:
         assert [title for title in found if "Theme" in title] == ["View: Theme: Dark"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_palette_opens_a_dialog_at_the_page_that_was_found(qtbot: QtBot, window: MainWindow) -> None:
     window.context.refs = (_CLUSTER,)
     window.services.show_palette()
@@ -357,7 +357,7 @@ def test_palette_opens_a_dialog_at_the_page_that_was_found(qtbot: QtBot, window:
     settings.window().close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_long_submenu_ends_with_an_entry_that_lists_all(window: MainWindow) -> None:
     nothing: Callable[[object], None] = lambda _: None  # noqa: E731
     many = Command("many", "Many", "&Node", choices=lambda _: tuple(MenuEntry(f"N{one}", nothing) for one in range(64)))
@@ -381,7 +381,7 @@ def test_nothing_below_simulate_leaves_the_lab_unchanged() -> None:
     assert [one for one in listed if not BY_ID[one].changes_lab] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_redirected_access_asks_first_if_vms_would_lose_their_disks(window: MainWindow) -> None:
     cluster = window.context.cluster
     volume = cluster.volumes[_VOLUME.number]

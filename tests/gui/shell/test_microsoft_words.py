@@ -62,7 +62,7 @@ def test_every_key_is_a_command_or_one_of_its_pages() -> None:
     assert (LABELS.keys() | CMDLETS.keys()) - keys == set()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_cmdlet_that_changes_something_finds_its_command(model: PaletteModel) -> None:
     cmdlets = _cmdlets_of_copies()
     assert {"New-VHD", "Disable-VMIntegrationService", "Enable-StorageMaintenanceMode", "Stop-Computer"} <= cmdlets
@@ -74,12 +74,12 @@ def test_every_cmdlet_that_changes_something_finds_its_command(model: PaletteMod
     assert missing == [], "Add them to CMDLETS."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_label_finds_its_command(model: PaletteModel) -> None:
     assert [label for key, labels in LABELS.items() for label in labels if key not in _found(model, label)] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_first_row_is_what_an_administrator_means(model: PaletteModel) -> None:
     wanted = {
         "Best Possible Node": "vm.live-migrate-ask",
@@ -113,7 +113,7 @@ def test_first_row_is_what_an_administrator_means(model: PaletteModel) -> None:
     assert {typed: "".join(_found(model, typed, rows=1)) for typed in wanted} == wanted
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cmdlet_with_a_name_finds_no_command_for_the_selection(model: PaletteModel) -> None:
     assert "vm.shut-down" in _found(model, "Stop-VM")
     assert _found(model, "Stop-VM -Name SQL01")[0] == "vm.shut-down"
@@ -127,14 +127,14 @@ def _first_title(model: PaletteModel, typed: str) -> str:
     return "" if row is None else row.title
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_cmdlet_that_only_lists_leads_to_its_group(model: PaletteModel) -> None:
     assert _first_title(model, "Get-VM") == "Go to Virtual machines (Get-VM)"
     assert _first_title(model, "get-clustersharedvolume").startswith("Go to Cluster Shared Volumes")
     assert _first_title(model, "View all events").startswith("Go to Cluster Events")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_first_row_says_what_hvgui_does_not_do(model: PaletteModel) -> None:
     for feature in ABSENT_FEATURES:
         for typed in (*feature.labels, *feature.cmdlets.split()):

@@ -24,6 +24,8 @@ from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.mock_session import MockSession
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def page(window: MainWindow) -> ObjectPage:
@@ -56,7 +58,6 @@ def _migration(vm: VirtualMachine, phase: Phase = Phase.COPYING) -> Task:
     return Task(TaskId(0), TaskKind.LIVE_MIGRATION, vm.id, vm.owner, target, TaskState.RUNNING, phase, 0, 0)
 
 
-@pytest.mark.thorough
 def test_header_names_what_is_selected_in_the_tree(window: MainWindow, page: ObjectPage, office_bridge: Bridge) -> None:
     vm = _of_state(office_bridge, VmState.RUNNING)
     _reveal(window, vm_ref(vm.id))
@@ -66,7 +67,6 @@ def test_header_names_what_is_selected_in_the_tree(window: MainWindow, page: Obj
     assert _text(page, "header name") == "HV01"
 
 
-@pytest.mark.thorough
 def test_every_kind_of_object_has_a_header(window: MainWindow, page: ObjectPage) -> None:
     for kind in Kind:
         ref = Ref(kind, 0)
@@ -80,7 +80,6 @@ def test_every_kind_of_object_has_a_header(window: MainWindow, page: ObjectPage)
         assert len(page.header.commands.buttons) == len(BUTTONS.get(kind, ())) - left_out
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("state", "title"), [(VmState.RUNNING, "Shut down"), (VmState.OFF, "Start")])
 def test_button_shows_the_one_of_two_opposites_that_applies(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, state: VmState, title: str
@@ -91,7 +90,6 @@ def test_button_shows_the_one_of_two_opposites_that_applies(
     assert button.isEnabled()
 
 
-@pytest.mark.thorough
 def test_gray_button_gives_its_reason(window: MainWindow, page: ObjectPage, office_bridge: Bridge) -> None:
     _reveal(window, vm_ref(_of_state(office_bridge, VmState.OFF).id))
     button = _button(page, "vm.live-migrate-ask")
@@ -99,7 +97,6 @@ def test_gray_button_gives_its_reason(window: MainWindow, page: ObjectPage, offi
     assert "is off" in button.toolTip()
 
 
-@pytest.mark.thorough
 def test_header_commands_act_on_its_object_even_when_a_table_has_the_selection(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -112,7 +109,6 @@ def test_header_commands_act_on_its_object_even_when_a_table_has_the_selection(
     assert window.context.refs == (node_ref(0),)
 
 
-@pytest.mark.thorough
 def test_narrow_header_moves_buttons_into_the_more_menu(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:
@@ -129,7 +125,6 @@ def test_narrow_header_moves_buttons_into_the_more_menu(
     assert not row.more.isHidden()
 
 
-@pytest.mark.thorough
 def test_status_line_shows_a_migration_and_then_its_result_until_something_else_is_selected(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -162,7 +157,6 @@ def test_status_line_shows_a_migration_and_then_its_result_until_something_else_
     assert page.status_line.text == ""
 
 
-@pytest.mark.thorough
 def test_status_line_of_a_paused_node_offers_to_resume_it(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -176,7 +170,6 @@ def test_status_line_of_a_paused_node_offers_to_resume_it(
     assert [type(one).__struct_config__.tag for one in mock_session.submitted] == ["resume-node"]
 
 
-@pytest.mark.extended
 def test_unseen_events_are_counted_on_their_tab(
     window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -193,7 +186,6 @@ def test_unseen_events_are_counted_on_their_tab(
     assert activity._titles[1] == "Events"
 
 
-@pytest.mark.extended
 def test_filter_that_finds_nothing_offers_to_clear_it(qtbot: QtBot, window: MainWindow) -> None:
     assert window.panes is not None
     inventory = window.panes.inventory
@@ -205,7 +197,6 @@ def test_filter_that_finds_nothing_offers_to_clear_it(qtbot: QtBot, window: Main
     assert clear.isHidden()
 
 
-@pytest.mark.extended
 def test_enter_in_the_tree_moves_focus_to_the_page(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes = window.panes
@@ -217,7 +208,6 @@ def test_enter_in_the_tree_moves_focus_to_the_page(qtbot: QtBot, window: MainWin
     assert window.focusWidget() is panes.details.tables["vms"]
 
 
-@pytest.mark.thorough
 def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
     _reveal(window, vm_ref(_of_state(office_bridge, VmState.RUNNING).id))
     assert window.panes is not None
@@ -238,7 +228,6 @@ def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, o
     assert window.focusWidget() is there[-1]
 
 
-@pytest.mark.extended
 def test_task_that_has_ended_has_the_menu_of_its_vm(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -254,7 +243,6 @@ def test_task_that_has_ended_has_the_menu_of_its_vm(
     assert window.context.refs == (vm_ref(vm.id),)
 
 
-@pytest.mark.thorough
 def test_filter_of_the_tree_leaves_the_page_of_a_vm_alone(window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes, vm = window.panes, _of_state(office_bridge, VmState.RUNNING)
@@ -270,7 +258,6 @@ def test_filter_of_the_tree_leaves_the_page_of_a_vm_alone(window: MainWindow, of
     assert panes.inventory.tree.refs() == (vm_ref(vm.id),)
 
 
-@pytest.mark.thorough
 def test_filter_of_the_tree_leaves_the_tables_alone(window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes = window.panes
@@ -281,7 +268,6 @@ def test_filter_of_the_tree_leaves_the_tables_alone(window: MainWindow, office_b
     assert panes.details.tables["vms"].model().rowCount() == len(office_bridge.cluster.vms)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("width", "height"), [(1280, 772), (960, 640)])
 def test_no_text_is_cut_off_whatever_is_selected(
     qtbot: QtBot, window: MainWindow, office_bridge: Bridge, width: int, height: int
@@ -297,7 +283,6 @@ def test_no_text_is_cut_off_whatever_is_selected(
         assert cut_texts(window) == []
 
 
-@pytest.mark.thorough
 def test_name_of_200_characters_wraps_and_pushes_nothing_away(
     qtbot: QtBot, window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -315,7 +300,6 @@ def test_name_of_200_characters_wraps_and_pushes_nothing_away(
     assert not window.panes.page.header.commands.more.visibleRegion().isEmpty()
 
 
-@pytest.mark.thorough
 def test_shift_f10_opens_the_menu_of_the_selected_object(window: MainWindow, office_bridge: Bridge) -> None:
     panes = window.panes
     assert panes is not None
@@ -328,7 +312,6 @@ def test_shift_f10_opens_the_menu_of_the_selected_object(window: MainWindow, off
     menu.close()
 
 
-@pytest.mark.thorough
 def test_space_is_left_to_the_clock_after_a_click_and_after_the_page_has_changed(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:
@@ -339,7 +322,6 @@ def test_space_is_left_to_the_clock_after_a_click_and_after_the_page_has_changed
     assert not any(button.focusPolicy() & Qt.FocusPolicy.ClickFocus for button in (*commands.buttons, commands.more))
 
 
-@pytest.mark.thorough
 def test_summary_keeps_its_graphs_in_a_low_window(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:
@@ -355,7 +337,6 @@ def test_summary_keeps_its_graphs_in_a_low_window(
     assert processor.graph.top == 1.0, "8 % doesn't fill the graph"
 
 
-@pytest.mark.thorough
 def test_page_shows_tabs_only_if_it_has_several(window: MainWindow) -> None:
     details = window.panes.details
     one_of_each_kind = {ref.kind: ref for ref in every_object(window.context.cluster) if ref.kind in PAGES}
@@ -367,13 +348,11 @@ def test_page_shows_tabs_only_if_it_has_several(window: MainWindow) -> None:
     assert {1, 2} <= counts
 
 
-@pytest.mark.extended
 def test_networks_opens_on_its_map(window: MainWindow) -> None:
     _reveal(window, Ref(Kind.NETWORKS))
     assert window.panes.details.shown_tab.objectName() == "map"
 
 
-@pytest.mark.thorough
 def test_scale_of_colors_gives_way_to_the_tabs_of_a_node(qtbot: QtBot, window: MainWindow) -> None:
     assert window.panes is not None
     details = window.panes.details

@@ -77,7 +77,7 @@ def test_the_log_leaves_the_loggers_as_they_were(tmp_path: Path) -> None:
     assert (ours.level, list(ours.handlers)) == before
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_report_on_a_real_cluster_has_no_names(qtbot: QtBot, app: Application, expect_log: Expectation) -> None:
     app.open_first("inherited-cluster")
     qtbot.waitUntil(lambda: app.window.panes is not None, timeout=20_000)
@@ -114,7 +114,7 @@ def test_a_report_has_all_four_parts(log: Log) -> None:
     assert "No problems were detected." in report_text((), (), None, hides_names=False)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_faults_are_collected_in_a_report_that_only_the_user_opens(app: Application, expect_log: Expectation) -> None:
     with expect_log("Uncaught error"):
         for kind in (ZeroDivisionError, KeyError):
@@ -140,7 +140,7 @@ def test_faults_are_collected_in_a_report_that_only_the_user_opens(app: Applicat
     dialogs[0].close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Application) -> None:
     app.open_first("article-lab")
     qtbot.waitUntil(lambda: app.window.panes is not None, timeout=20_000)
@@ -161,7 +161,7 @@ def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Appl
     dialog.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_report_of_an_earlier_crash_is_offered_once(app: Application, log: Log, expect_log: Expectation) -> None:
     fault = "Fatal Python error: Segmentation fault"
     log.path.with_name("run-1-1.stack").write_text(f"hvgui 0.10.0\n{fault}\n")
@@ -177,7 +177,7 @@ def test_report_of_an_earlier_crash_is_offered_once(app: Application, log: Log, 
     dialog.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_help_shows_a_report_before_anything_went_wrong(app: Application) -> None:
     app.window.registry.actions["help.report"].trigger()
     dialog = app.window.findChild(ProblemReportDialog)

@@ -39,7 +39,7 @@ def test_color_is_that_of_the_worst_step(steps, rating):
     assert _describe(propose(make_host(), *steps)).rating is rating
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("count", "rating"), [(2, Rating.GOOD), (3, Rating.BAD)])
 def test_verdict_afterward_is_that_after_the_last_step(count, rating, tmp_path):
     """A node has room for two of these VMs."""
@@ -67,7 +67,7 @@ def test_time_of_merges_is_the_sum_of_their_own_ranges(count):
     assert format_time_range(0.0, high_seconds) in _describe(proposal).spoken
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("stop", [ShutDownVm(1), TurnOffVm(1)])
 def test_time_of_a_stop_includes_the_merge_of_the_automatic_checkpoint(stop):
     merge = propose(make_host(), DeleteSnapshot(1, 1)).duration.time_range

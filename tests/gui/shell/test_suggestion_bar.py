@@ -8,8 +8,9 @@ from PySide6.QtWidgets import QPushButton
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.suggestion_bar import SuggestionBar
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.extended
+
 def test_button_only_gets_an_icon_when_that_changes(window: MainWindow) -> None:
     bar = SuggestionBar(window.context, window)
     bar.begin()

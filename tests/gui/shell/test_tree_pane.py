@@ -66,7 +66,7 @@ def _put(inventory: TreePane, *records: object) -> None:
     view.flush()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "passes"),
     [
@@ -110,7 +110,7 @@ def test_filter_explains_its_fields_and_shortens_its_hint(lone_pane: TreePane) -
     assert lone_pane.line.placeholderText() == "Filter"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: TreePane) -> None:
     menu = inventory.new_vm.menu()
     titles = [action.text() for action in menu.actions()]
@@ -123,7 +123,7 @@ def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: Tree
     assert inventory.new_vm.isVisible()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
     qtbot: QtBot, window: MainWindow, inventory: TreePane, mock_session: MockSession
 ) -> None:
@@ -163,7 +163,7 @@ def test_groups_show_their_count_and_worst_color(lone_pane: TreePane, mock_sessi
     assert _state(lone_pane, Ref(Kind.SERVICES)) == ("25", Rating.BAD)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_cluster_events_show_the_unread_count(
     window: MainWindow, inventory: TreePane, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
@@ -173,7 +173,7 @@ def test_cluster_events_show_the_unread_count(
     assert _state(inventory, Ref(Kind.EVENTS)) == ("1 error", Rating.BAD)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_tree_without_a_cluster_shows_a_getting_started_hint(qtbot: QtBot, qapp: QApplication) -> None:
     window = MainWindow(Theme(qapp))
     qtbot.addWidget(window)
@@ -199,7 +199,7 @@ def _right_click(inventory: TreePane, place: QPoint) -> None:
     QApplication.sendEvent(tree.viewport(), QContextMenuEvent(wanted, place, tree.viewport().mapToGlobal(place), none))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_menu_belongs_to_the_row_that_was_clicked(
     window: MainWindow, inventory: TreePane, office_bridge: Bridge
 ) -> None:
@@ -216,7 +216,7 @@ def test_menu_belongs_to_the_row_that_was_clicked(
     assert window.context.refs == (Ref(Kind.CLUSTER),)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_menu_of_a_selected_row_is_not_that_of_a_row_in_a_table(window: MainWindow, inventory: TreePane) -> None:
     assert window.panes is not None
     window.panes.reveal(node_ref(1))
@@ -241,7 +241,7 @@ def test_long_states_of_nodes_have_short_words_in_the_tree(lone_pane: TreePane, 
     assert _state(lone_pane, node_ref(1)) == ("Waiting for quorum", Rating.WARNING)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreePane) -> None:
     top = inventory.tree.y()
     assert 32 <= top <= 44
@@ -253,7 +253,7 @@ def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreeP
     assert inventory.tree.y() == top
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_rows_are_laid_out_and_changed_without_a_call_to_python_for_each(inventory: TreePane) -> None:
     model, tree = inventory._model, inventory.tree
     root = model.index(0, 0)
@@ -267,7 +267,7 @@ def test_rows_are_laid_out_and_changed_without_a_call_to_python_for_each(invento
     assert calls < model.vms_shown
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_dropped_on_another_vm_goes_to_its_node_or_folder(inventory: TreePane) -> None:
     model, dropped = inventory._model, []
     model.vms_dropped.connect(lambda vms, node: dropped.append((vms, node)))
@@ -283,7 +283,7 @@ def test_vm_dropped_on_another_vm_goes_to_its_node_or_folder(inventory: TreePane
     assert folders.folder_of(vms[VmId(0)]) == folder
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_only_rows_that_look_different_are_repainted(window: MainWindow, inventory: TreePane) -> None:
     tree, model = inventory.tree, inventory._model
     cluster = model.cluster_view.cluster

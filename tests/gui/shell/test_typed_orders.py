@@ -13,6 +13,8 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.shell.menus.palette_model import Entry, Row
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def office() -> ClusterRecord:
@@ -25,7 +27,6 @@ def _rows(palette: CommandPalette, typed: str) -> list[Row]:
     return [model.entry(row) for row in range(model.rowCount())]
 
 
-@pytest.mark.extended
 def test_first_row_is_the_command_on_the_typed_object(window: MainWindow) -> None:
     palette = CommandPalette(window.registry, window)
     wanted = {
@@ -47,7 +48,6 @@ def test_first_row_is_the_command_on_the_typed_object(window: MainWindow) -> Non
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted
 
 
-@pytest.mark.extended
 def test_most_words_decide_when_nothing_matches_all(window: MainWindow) -> None:
     palette = CommandPalette(window.registry, window)
     wanted = {
@@ -72,7 +72,6 @@ def test_most_words_decide_when_nothing_matches_all(window: MainWindow) -> None:
     assert {typed: _rows(palette, typed)[0].title for typed in wanted} == wanted
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("typed", ["shut down zebra7", "please delete zebra7", "add 200 gb disk to zebra7"])
 def test_guess_never_acts_on_the_selection(window: MainWindow, office: ClusterRecord, typed: str) -> None:
     window.context.window.reveal(vm_ref(office.vms[0].id))
@@ -82,7 +81,6 @@ def test_guess_never_acts_on_the_selection(window: MainWindow, office: ClusterRe
     assert all(row.lacks_object for row in on_objects)
 
 
-@pytest.mark.extended
 def test_guess_without_a_dialog_is_spelled_out_before_it_runs(
     window: MainWindow, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -98,21 +96,18 @@ def test_guess_without_a_dialog_is_spelled_out_before_it_runs(
     assert given == ["vm.shut-down"]
 
 
-@pytest.mark.extended
 def test_unfinished_target_lists_the_other_nodes(window: MainWindow, office: ClusterRecord) -> None:
     owner = next(vm.owner for vm in office.vms if vm.name == "SQL01")
     titles = [row.title for row in _rows(CommandPalette(window.registry, window), "live migrate sql01 to hv")]
     assert titles[:2] == [f"SQL01: Live migrate to {node.name}" for node in office.nodes if node.id != owner]
 
 
-@pytest.mark.extended
 def test_refusal_of_the_typed_object_stays_first(window: MainWindow) -> None:
     first = _rows(CommandPalette(window.registry, window), "start sql01")[0]
     assert first.title == "SQL01: Start"
     assert "it is running" in first.reason
 
 
-@pytest.mark.extended
 def test_enter_acts_on_the_typed_vm_and_not_on_the_selected_one(
     window: MainWindow, office: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -112,7 +112,7 @@ def _unescaped_captions(tree: ast.Module) -> Iterator[str]:
                         yield f"line {inner.lineno}: {value.arg}"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_names_in_captions_are_escaped() -> None:
     found = {
         f"{path.relative_to(GUI).as_posix()}, {careless}"
@@ -122,7 +122,7 @@ def test_names_in_captions_are_escaped() -> None:
     assert found == set()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_only_a_few_modules_use_html() -> None:
     sources = {path.relative_to(GUI).as_posix(): path.read_text(encoding="utf-8") for path in GUI.rglob("*.py")}
     assert {name for name, text in sources.items() if any(word in text for word in HTML)} == SPEAK_HTML

@@ -10,6 +10,8 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, QuantityField
 
+pytestmark = pytest.mark.slow
+
 
 def _announced(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
     interface = QAccessible.queryAccessibleInterface(widget)
@@ -17,7 +19,6 @@ def _announced(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
     return (interface.role(), *texts)
 
 
-@pytest.mark.extended
 def test_timeline_exposes_its_name_and_position(window: MainWindow) -> None:
     strip = window.time_row.strip
     assert strip is not None
@@ -26,7 +27,6 @@ def test_timeline_exposes_its_name_and_position(window: MainWindow) -> None:
     assert "You are in the present" in words
 
 
-@pytest.mark.thorough
 def test_graphs_say_what_they_show(qtbot: QtBot, window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None
@@ -41,7 +41,6 @@ def test_graphs_say_what_they_show(qtbot: QtBot, window: MainWindow) -> None:
         assert words
 
 
-@pytest.mark.thorough
 def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None
@@ -55,7 +54,6 @@ def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     assert f"Owner node: {panes.cluster_view.cluster.nodes[vm.owner].name}" in heard
 
 
-@pytest.mark.extended
 def test_field_is_described_by_its_placeholder_only_while_that_is_shown(window: MainWindow) -> None:
     plain = QLineEdit(window)
     size = QuantityField(MEMORY, window)

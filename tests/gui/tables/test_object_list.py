@@ -168,7 +168,7 @@ def test_graph_fills_the_area_below_its_points(qtbot):
     assert heights == pytest.approx([21, 21, 81, 81], abs=1)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.text(string.ascii_letters + string.digits + " %/", min_size=1, max_size=20), st.integers(-4, 4))
 def test_a_text_is_shortened_only_if_its_measured_width_lacks_room(qapp, text, spare_pixels):
     lettering = TextPainter()
@@ -236,7 +236,7 @@ def test_title_stands_above_the_figures_if_most_rows_have_no_bar(new_list, measu
     assert new_list().header().has_gauges[memory]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_moving_vm_shows_its_target_and_its_progress(new_list, office_facts, change):
     vm = _running(office_facts)
     target = next(node for node in office_facts.cluster.nodes.values() if node.id != vm.owner)
@@ -359,7 +359,7 @@ def test_choices_of_the_last_release_survive_but_its_defaults_do_not(new_list):
 _CLAIMS = st.builds(WidthClaim, st.integers(1, 99), st.integers(1, 300), st.integers(1, 300), st.integers(1, 30))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.lists(_CLAIMS, min_size=1, max_size=9), st.integers(0, 2000))
 def test_columns_fill_the_room_and_none_gets_less_than_it_needs(claims, room):
     widths = shared_widths(claims, room)

@@ -75,7 +75,7 @@ def _texts(table: RecordTable, name: str) -> list[str]:
     return [str(table.index(row, column).data()) for row in range(table.rowCount())]
 
 
-@pytest.mark.quick_cases("SERVICES-vms")
+@pytest.mark.slow(but=["SERVICES-vms"])
 @pytest.mark.parametrize(("kind", "table", "rows"), TABLES, ids=[f"{k.name}-{t.id}" for k, t, _ in TABLES])
 def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, rows) -> None:  # type: ignore[no-untyped-def]
     for number in range(3):
@@ -179,7 +179,7 @@ def test_states_have_text_and_an_icon(
     assert office_facts.states[VmState.CRITICAL] == 1
 
 
-@pytest.mark.quick_cases("CLUSTER")
+@pytest.mark.slow(but=["CLUSTER"])
 @pytest.mark.parametrize("ref", ONE_OF_EACH, ids=[ref.kind.name for ref in ONE_OF_EACH])
 def test_every_kind_of_object_has_a_header_and_properties(office_facts: ClusterView, ref: Ref) -> None:
     shown = tiles(office_facts, ref)

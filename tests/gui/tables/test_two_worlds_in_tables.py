@@ -74,7 +74,7 @@ def _all_cells(inventory: Path, entered: Request | None = None) -> list[Shown]:
         return [cell for ref in _objects(view) for cell in _cells(view, ref)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PARTIAL_INVENTORIES)
 def test_every_column_marks_what_rests_on_a_stand_in(qapp: object, tmp_path: Path, name: str) -> None:
     first, second = in_both_worlds(PARTIAL_INVENTORIES[name](), tmp_path, _all_cells)
@@ -82,7 +82,7 @@ def test_every_column_marks_what_rests_on_a_stand_in(qapp: object, tmp_path: Pat
     assert unmarked_differences(first, second) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_column_marks_what_stays_made_up_after_a_speed_is_entered(qapp: object, tmp_path: Path) -> None:
     first, second = in_both_worlds(measured_loads(), tmp_path, lambda path: _all_cells(path, ENTERED_SPEED))
     assert first != second

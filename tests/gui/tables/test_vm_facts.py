@@ -73,7 +73,7 @@ def test_table_and_page_show_the_same(office_facts: ClusterView, name: str, expe
             assert page[table.headerData(COLUMNS.index(column), Qt.Orientation.Horizontal)] == (text or "–")
 
 
-@pytest.mark.quick_cases("10.7.0.1-ERP WEB")
+@pytest.mark.slow(but=["10.7.0.1-ERP WEB"])
 @pytest.mark.parametrize(
     ("wanted", "names"),
     [

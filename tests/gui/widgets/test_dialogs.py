@@ -96,7 +96,7 @@ def test_load_is_set_for_several_guests(context: CommandContext, mock_session: M
     assert kept.load == replace(other, cpu=replace(other.cpu, kind=CurveKind.BURSTY, level=0.75, swing=0.2))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_an_untouched_load_stays_as_it_is(context: CommandContext, mock_session: MockSession) -> None:
     for vm in context.cluster.vms.values():
         page = _page(context, "load", vm_ref(vm.id))
@@ -202,7 +202,7 @@ def test_every_shortcut_is_listed(context: CommandContext) -> None:
     about.deleteLater()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_untouched_values_stay_exact(context: CommandContext, mock_session: MockSession) -> None:
     """Each of these values is more precise than its field shows."""
     vm, cluster = context.cluster.vms[VmId(0)], context.cluster

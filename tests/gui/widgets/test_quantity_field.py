@@ -140,7 +140,7 @@ def test_memory_takes_any_unit_and_a_bare_number_is_gigabytes(
     assert (field.amount, field.accessibleDescription()) == (megabytes * MIB, understood)
 
 
-@pytest.mark.quick_cases("1,5000 MB-measure0")
+@pytest.mark.slow(but=["1,5000 MB-measure0"])
 @pytest.mark.parametrize("measure", [SIZE, MEMORY])
 @pytest.mark.parametrize("typed", ["1,5000 MB", "1024,000 GB"])
 def test_size_is_refused_when_it_could_be_misread(qtbot: QtBot, measure: Measure, typed: str) -> None:

@@ -65,11 +65,12 @@ from tests.harness.engine.storage_labs import LUN1, LUN2, OWN, SAN, VOLUME1, VOL
 from tests.harness.long_form import short_or_long
 
 RELEASES = ("2008 R2 SP1", "2012 R2", "2016", "2022", "2025")
-EACH_RUN = [
-    pytest.mark.parametrize("seed", range(short_or_long(5, 250)), scope="module"),
-    pytest.mark.quick_cases("2"),
+_QUICK_SEED = 2
+_SEEDS = [
+    seed if seed == _QUICK_SEED else pytest.param(seed, marks=pytest.mark.slow) for seed in range(short_or_long(5, 250))
 ]
-"""The marks of a law. Their scope lets all laws of a file look at one run before the next is made."""
+EACH_RUN = pytest.mark.parametrize("seed", _SEEDS, scope="module")
+"""The mark of a law. Its scope lets all laws of a file look at one run before the next is made."""
 NODES = (NodeId(0), NodeId(1), NodeId(2))
 DRIVE = "D:\\"
 _STEPS = 120

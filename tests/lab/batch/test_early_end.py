@@ -54,7 +54,7 @@ LOSSES = {
 }
 
 
-@pytest.mark.quick_cases("another step meanwhile")
+@pytest.mark.slow(but=["another step meanwhile"])
 @pytest.mark.parametrize("case", LOSSES)
 def test_runbook_ends_before_the_stop_that_merges_the_checkpoint(case):
     old, new = LOSSES[case]
@@ -69,6 +69,6 @@ def test_lab_that_begins_with_that_stop_says_why_it_has_no_runbook():
         runbook_after(*LOSSES["revert"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_stop_stays_if_no_later_step_needs_its_checkpoint():
     assert len(runbook_after({1: ShutDownVm(OFF), 90: NEVER_POSSIBLE}, {100: StartVm(OFF)}).steps) == 2

@@ -171,7 +171,7 @@ def leave_the_present(lab: SlowLab, dice: Random) -> None:
             lab.branch_off(dice.random())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(short_or_long(3, 60)))
 @pytest.mark.parametrize("kind", ["san", "pool"])
 def test_random_lab_is_consistent(kind: str, seed: int, tmp_path: Path) -> None:
@@ -191,7 +191,7 @@ def test_undo_in_the_middle_of_a_failover_leaves_none_of_its_events(tmp_path: Pa
     assert lab.difference() is None
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_timer_of_the_pool_that_is_set_back_counts_once(tmp_path: Path) -> None:
     lab = SlowLab(tmp_path / "lab.hvlab", record_of("pool"))
     for request in add_drives(lab.cluster):

@@ -43,13 +43,13 @@ def comparison() -> Comparison:
     return summarize_comparison(runs, [compare_row(run) for run in runs])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_engine_predicts_whether_each_run_completes() -> None:
     summary = comparison().summary
     assert summary.verdicts_right == summary.verdicts == summary.rows == 46
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_total_times_and_bytes_are_within_five_percent_in_95_of_100_runs() -> None:
     summary = comparison().summary
     assert summary.completed == 42
@@ -57,20 +57,20 @@ def test_total_times_and_bytes_are_within_five_percent_in_95_of_100_runs() -> No
     assert summary.sent_bytes.within >= 0.95 * summary.sent_bytes.rows
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_blackouts_over_a_link_are_within_fifteen_percent_or_fifty_milliseconds() -> None:
     errors = comparison().summary.blackout_seconds
     assert errors.within == errors.rows == 9
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_runs_near_the_limit_are_within_the_range_of_writer_phases() -> None:
     summary = comparison().summary
     assert summary.lottery_in_range == summary.lottery_rows >= 3
     assert summary.holds
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_predictable_run_has_a_narrow_range() -> None:
     for row in comparison().rows:
         if not row.lottery and row.total_seconds_range is not None:
@@ -122,7 +122,7 @@ def test_all_zero_guest_migrates_almost_instantly(tmp_path: Path) -> None:
     assert fresh.sent_bytes == pytest.approx(full.sent_bytes / 10, rel=0.05)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_nonconverging_run_is_abandoned_or_forced_to_stop(tmp_path: Path) -> None:
     path = written(
         tmp_path, f"{HEADS},policy,cap_s", "endless,256,50,100,128,200,none,20", "forced,256,50,100,128,200,force3,60"
@@ -185,7 +185,7 @@ def test_invalid_files(tmp_path: Path) -> None:
             read_measured(path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(position=st.integers(0, 3000), garbage=st.binary(max_size=8), length=st.integers(0, 8))
 def test_corrupted_bytes_never_cause_a_traceback(
@@ -200,7 +200,7 @@ def test_corrupted_bytes_never_cause_a_traceback(
         assert "\n" not in str(error)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(5, 10), deadline=None)
 @given(
     memory=st.integers(1, 4096),
@@ -233,7 +233,7 @@ def test_model_handles_any_sizes(
         assert outcome.sent_bytes <= memory * MIB * 1.01 + link * 1e6 * 31
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_summary_counts_mismatches() -> None:
     run = read_measured(MEASURED_FILE)[0]
     row = comparison().rows[0]

@@ -99,7 +99,7 @@ def test_quorum_is_lost_forced_and_regained() -> None:
     assert cluster.quorum.forced == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_all_nodes_are_patched_and_no_vm_fails() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "rolling-maintenance.toml"))
     cluster = ended.world.cluster
@@ -122,7 +122,7 @@ def test_overloaded_node_is_relieved_manually_then_automatically() -> None:
     assert all(seen.pressure(watch, node) <= 1.0 for node in cluster.nodes)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_night_of_power_saving_leaves_no_vm_without_a_node() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "power-saving.toml"))
     assert {one.result for one in ended.requests} == {"succeeded"}
@@ -146,7 +146,7 @@ def test_cluster_grows_under_load() -> None:
     assert not ended.incidents
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_after_a_night_of_chaos_everything_runs() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "chaos-night.toml"))
     assert sum(event.code == "node-removed" for event in ended.incidents) > 5
@@ -156,7 +156,7 @@ def test_after_a_night_of_chaos_everything_runs() -> None:
     assert lost == []
 
 
-@pytest.mark.quick_cases("article-experiment")
+@pytest.mark.slow(but=["article-experiment"])
 @pytest.mark.parametrize(
     "path", [one for one in SHIPPED[::5] if one.stem != "power-saving"], ids=lambda path: path.stem
 )
@@ -287,7 +287,7 @@ ALONE = [
 ]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @example(requests=ALONE, seed=0)
 @given(requests=st.lists(REQUESTS, min_size=1, max_size=6), seed=st.integers(0, 2**63 - 1))
@@ -358,7 +358,7 @@ def test_new_lun_can_be_named_by_later_requests(tmp_path: Path) -> None:
     assert "Fast" in [cluster.luns[volume.lun].name for volume in cluster.volumes.values()]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rehearsal_counts_the_same_downtime_when_it_skips_seconds(monkeypatch: pytest.MonkeyPatch) -> None:
     """In this scenario a VM is paused in the first second after a jump, when its volume is full."""
     scenario, looks = read_scenario(Path(__file__).parents[2] / "data" / "outcomes" / "volume-that-fills.toml"), []

@@ -103,7 +103,7 @@ def test_unfinished_maintenance_reports_what_it_waits_for(end: str, said: str, t
     assert (outcome.result, outcome.message) == ("unfinished", said)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_growing_disk_pauses_its_vm_before_the_volume_is_full() -> None:
     rehearsal = played("volume-that-fills")
     codes = [event.code for event in rehearsal.incidents]
@@ -117,7 +117,7 @@ def test_growing_disk_pauses_its_vm_before_the_volume_is_full() -> None:
     assert all(vm.state is VmState.RUNNING for vm in cluster.vms.values()), "there was room again in the end"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_merge_without_space_warns_and_finishes_once_space_is_freed() -> None:
     rehearsal = played("merge-without-room")
     delete = asked(rehearsal, "delete-snapshot")

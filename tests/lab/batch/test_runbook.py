@@ -154,7 +154,7 @@ def script(found: Runbook, tmp_path: Path) -> Iterator[Path]:
     yield path
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_script_parameters_bind(script: Path) -> None:
     text = script.read_text("utf-8-sig")
     check_powershell(text, "2019")
@@ -211,7 +211,7 @@ def test_transcript_keeps_its_own_steps_when_the_lab_has_moved_on(found: Runbook
     assert (step.title, step.forecast_seconds) == ("Drain NODE7", 9.0)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "values"),
     [

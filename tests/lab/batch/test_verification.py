@@ -79,7 +79,7 @@ def test_different_value_is_still_detected(path: Path) -> None:
     assert "start_delay_seconds is 1.5, but 0.0 in the replay" in str(found.difference)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_running_lab_passes_verification(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:

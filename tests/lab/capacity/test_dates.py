@@ -59,7 +59,7 @@ def test_jump_between_monthly_readings_is_left_out() -> None:
     assert (trend.per_day, trend.jumps) == (pytest.approx(1, rel=0.1), 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_true_date_is_in_the_range_in_8_of_10_histories() -> None:
     cases = [forecast_and_truth(seed) for seed in range(5_000, 5_200)]
     assert sum(runway.earliest_days <= days <= runway.latest_days for runway, days in cases) >= 160

@@ -59,8 +59,7 @@ def _rise(days: int, gib_per_day: float, today_gib: float = 8000) -> _Use:
     return lambda day: today_gib + gib_per_day * max(day, -days) + 5 * (day % 3)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("linear-daily")
+@pytest.mark.slow
 @pytest.mark.parametrize("is_monthly", [False, True], ids=["daily", "monthly"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_true_date_is_rarely_before_the_range(kind: str, is_monthly: bool) -> None:
@@ -70,7 +69,7 @@ def test_true_date_is_rarely_before_the_range(kind: str, is_monthly: bool) -> No
     assert median(runway.earliest_days / days for runway, days in cases) > least, "a range says something"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("use", "days_left"),
     [
@@ -89,7 +88,7 @@ def test_rise_that_has_not_ended_is_a_finding(use: _Use, days_left: int, tmp_pat
     assert ("has grown by" in finding.title, report.answer.rating) == (True, Rating.BAD)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_health_and_capacity_give_the_same_advice_on_a_volume_that_fills_fast(tmp_path: Path) -> None:
     record = _cluster(tmp_path, _rise(10, 280)).record()
     world = new_world(replace(record, volumes=record.volumes[:1]), 1)
@@ -103,7 +102,7 @@ def test_health_and_capacity_give_the_same_advice_on_a_volume_that_fills_fast(tm
     assert (trial.caused, trial.after.rating) == ((), Rating.WARNING), "it only buys time"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_volume_that_fills_has_one_date_in_headline_options_and_validate(tmp_path: Path) -> None:
     cluster = _cluster(tmp_path, _rise(10, 280))
     report, as_it_is = capacity_report(cluster), capacity_options(new_world(cluster.record(), 1))[0]
@@ -113,14 +112,13 @@ def test_volume_that_fills_has_one_date_in_headline_options_and_validate(tmp_pat
     assert "critically full in about 6 days." in finding.sentence
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_rise_is_a_finding_long_before_the_volume_is_full(tmp_path: Path) -> None:
     finding = first_look(_cluster(tmp_path, _rise(10, 60, today_gib=3000))).finding("volume-rising:volume1")
     assert (finding.severity, finding.days_left) == (HealthSeverity.WARNING, pytest.approx(112, rel=0.05))
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("a rise that has ended")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "use",
     [
@@ -147,7 +145,7 @@ def test_sawtooth_ends_with_its_first_peak_at_the_limit() -> None:
     assert trend.days_until_used(590) == pytest.approx(300, rel=0.15)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_range_of_compound_growth_holds_the_date_in_the_chart_too(tmp_path: Path) -> None:
     volume = _resource(capacity_report(_cluster(tmp_path, lambda day: 6000 * 1.4 ** (day / 365))))
     assert 0.85 * 521 < volume.runway.earliest_days < 521 < volume.runway.latest_days
@@ -155,7 +153,7 @@ def test_range_of_compound_growth_holds_the_date_in_the_chart_too(tmp_path: Path
     assert volume.expected(volume.runway.earliest).high == pytest.approx(0.97 * volume.limit, rel=0.002)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_reading_continues_a_history_that_ended_long_ago(tmp_path: Path) -> None:
     cluster = _cluster(tmp_path, lambda day: 3000 if day else 8400, 214, memory=lambda _: 8)
     report = capacity_report(cluster)
@@ -181,8 +179,7 @@ def test_date_of_all_storage_leads_once(priority: Priority, sentence: str, tmp_p
     assert (told.startswith(f"At 300 % growth a year, {sentence.lower()}"), told.count("2028")) == (True, 1)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("sound")
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["sound", "obstacle", "no memory", "not read", "too few nodes"])
 def test_nearest_date_is_in_headline_card_and_report(state: str, tmp_path: Path) -> None:
     unread = {"quorum": {}} if state == "not read" else {}

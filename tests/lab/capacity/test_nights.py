@@ -31,7 +31,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _QUESTION = CapacityQuestion(growth_percent=20)
 _SECONDS_TO_WINDOW = 2_000

@@ -6,13 +6,14 @@ from hvgui import Lab
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
 from hvgui.lab.capacity.report import capacity_report
 
+pytestmark = pytest.mark.slow
+
 
 def memory_of(lab: Lab) -> CapacityResource:
     report = capacity_report(lab.world.cluster, lab.world.now_ns, CapacityQuestion(growth_percent=20))
     return next(resource for resource in report.resources if resource.kind == "memory")
 
 
-@pytest.mark.thorough
 def test_use_is_the_same_in_every_phase_of_a_failover() -> None:
     lab = Lab.new(nodes=4, vms=12, memory="64 GB")
     used_bytes = memory_of(lab).used
@@ -22,7 +23,6 @@ def test_use_is_the_same_in_every_phase_of_a_failover() -> None:
         assert memory_of(lab).used == pytest.approx(used_bytes, rel=0.05), lab.now_seconds
 
 
-@pytest.mark.thorough
 def test_vms_that_have_failed_without_their_storage_count() -> None:
     lab = Lab.new(nodes=3, vms=6)
     used_bytes = memory_of(lab).used
@@ -32,7 +32,6 @@ def test_vms_that_have_failed_without_their_storage_count() -> None:
     assert memory_of(lab).used == pytest.approx(used_bytes, rel=0.05)
 
 
-@pytest.mark.thorough
 def test_memory_has_run_out_while_a_vm_finds_no_node() -> None:
     lab = Lab.new(nodes=3, vms=0, memory="32 GB")
     for name, node, memory in (("LARGE", "NODE1", "26 GB"), ("A", "NODE2", "8 GB"), ("B", "NODE3", "8 GB")):

@@ -103,7 +103,7 @@ def test_vm_that_is_too_wide_for_the_other_nodes_ends_the_capacity_today() -> No
     assert (report.room.vms, report.limited_by, report.runway.is_over) == (0, LimitedBy.VCPUS, True)
 
 
-@pytest.mark.quick_cases("busy-hosts.json-0-cpu")
+@pytest.mark.slow(but=["busy-hosts.json-0-cpu"])
 @pytest.mark.parametrize(
     ("file", "vms", "limit"),
     [
@@ -125,7 +125,7 @@ def test_imperfect_clusters_come_out_right(file: str, vms: int, limit: str) -> N
         assert "wasn't measured" in report.room_sentence
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_promised_vms_survive_every_failure_and_one_more_breaks_the_limit() -> None:
     limits: list[str] = []
     assert [wrong for seed in range(12) for wrong in broken_promises(cluster_with_room(seed), limits)] == []

@@ -21,6 +21,8 @@ from tests.harness.inventories.less_knowledge import with_less_knowledge
 from tests.harness.inventories.read_in_full import imported
 from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory, sound_one
 
+pytestmark = pytest.mark.slow
+
 Json = dict[str, Any]
 QUESTION = CapacityQuestion(growth_percent=100)
 _OTHER_STATES = {"Running": "Off", "Up": "Down"}
@@ -70,7 +72,6 @@ def with_withheld_changed(whole: Any, lesser: Any) -> Any:
     return whole if whole == lesser else changed(whole)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("is_host", [False, True])
 def test_figure_is_only_unknown_if_it_changes_with_what_was_withheld(*, is_host: bool) -> None:
     whole = sound_one(is_host=is_host)
@@ -91,7 +92,6 @@ def test_figure_is_only_unknown_if_it_changes_with_what_was_withheld(*, is_host:
     assert unknown_count > 3
 
 
-@pytest.mark.thorough
 def test_figures_are_never_green_while_a_failover_is_in_doubt() -> None:
     for withheld, lesser in lesser_inventories().items():
         report = report_of(lesser)
@@ -102,7 +102,6 @@ def test_figures_are_never_green_while_a_failover_is_in_doubt() -> None:
             assert room is None or not room.vms or room.count_text.startswith("Up to"), withheld
 
 
-@pytest.mark.extended
 def test_unread_link_is_a_caveat_beside_the_figures() -> None:
     lesser = lesser_inventories()[": state of adapters"]
     assert figures_of(lesser) == figures_of(sound_inventory())
@@ -113,7 +112,6 @@ def test_unread_link_is_a_caveat_beside_the_figures() -> None:
     assert remaining_capacity(cluster_of(lesser)).covered_text == f"up to {report.room.vms}"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("withheld", "is_known"), [(": state of adapters", True), (": adapters", False)])
 def test_patch_night_has_a_time_unless_its_speed_is_unread(withheld: str, tmp_path: Path, *, is_known: bool) -> None:
     lab = imported(json.loads(json.dumps(lesser_inventories()[withheld])), tmp_path)

@@ -76,7 +76,7 @@ def test_replay_before_the_first_command_is_marked_too(tmp_path: Path, record: C
             schema.record_engine_version(connection)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_lab_of_another_engine_shows_a_notice_and_every_moment(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, ResumeVm(WEB)))
     lab = opened(path)
@@ -94,7 +94,7 @@ def test_lab_of_another_engine_shows_a_notice_and_every_moment(tmp_path: Path, r
     assert verify(path).other_engine
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_old_and_new_commands_can_be_undone(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, ResumeVm(WEB)))
     lab = opened(path)
@@ -112,7 +112,7 @@ def test_old_and_new_commands_can_be_undone(tmp_path: Path, record: ClusterRecor
     assert (found.agrees, found.other_engine) == (True, True), found.difference
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_command_that_is_refused_today_is_left_out_and_named(tmp_path: Path, record: ClusterRecord) -> None:
     """The other engine accepted a command that this one refuses, and was killed before it saved another state."""
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, PauseVm(WEB)), (50, ResumeVm(WEB)))

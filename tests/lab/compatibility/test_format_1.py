@@ -65,7 +65,7 @@ def first_vm(state: Plain) -> Plain:
     return state["cluster"]["vms"][0]
 
 
-@pytest.mark.quick_cases("0.8/1-drives-folders-and-move-types")
+@pytest.mark.slow(but=["0.8/1-drives-folders-and-move-types"])
 @pytest.mark.parametrize(
     "name", ["0.8/1-drives-folders-and-move-types", "0.10/1-desktop-in-two-merges", "0.11/3-host-with-unopened-files"]
 )

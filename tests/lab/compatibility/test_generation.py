@@ -24,6 +24,8 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.first_lab import first_lab
 
+pytestmark = pytest.mark.slow
+
 KNOWN = {17: "b560018db4af248f"}
 """By generation, the digest of what happens in the night below."""
 
@@ -41,7 +43,6 @@ def _night(record: ClusterRecord, *requests: Request) -> list[str]:
     return [f"{event.time_ns // 1_000_000} {event.code} {event.vm} {event.node}" for event in told.events]
 
 
-@pytest.mark.extended
 def test_changed_results_require_a_higher_generation() -> None:
     """If the engine was changed on purpose, raise GENERATION (once per release) and paste the new value here.
 

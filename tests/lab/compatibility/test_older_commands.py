@@ -56,7 +56,7 @@ def test_path_from_before_the_disk_subfolder_is_translated() -> None:
     assert "Virtual Hard Disks\\Data.vhdx" in "".join(runbook.steps[3].run)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_undo_keeps_the_disk_that_was_attached_by_its_old_path(tmp_path: Path) -> None:
     with driven(Path(shutil.copy(MOVED_AND_ATTACHED, tmp_path))) as lab:
         assert lab.answer(lab.session.undo()).accepted
@@ -84,7 +84,7 @@ def test_runbook_command_fails_if_a_command_stays_refused(accepted_before, tmp_p
     assert "Resume WEB0001 can't be replayed" in capsys.readouterr().err
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_undo_that_would_drop_another_command_changes_nothing(tmp_path: Path) -> None:
     with driven(lab_of_faster_version(tmp_path / "old.hvlab", ResumeVm(0), PauseVm(1))) as lab:
         state, title = lab.state(), lab.timeline.undo_title

@@ -80,7 +80,7 @@ def do_something(lab: DrivenLab) -> None:
     assert any(lab.ask(request).accepted for request in requests)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_later_generation_shows_every_command_without_simulating(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -101,7 +101,7 @@ def test_later_generation_shows_every_command_without_simulating(
     assert verify(path).difference is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_time_between_commands_is_marked_and_tells_where_events_differ(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -119,7 +119,7 @@ def test_time_between_commands_is_marked_and_tells_where_events_differ(
         assert lab.timeline.calculated_anew == ""
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_undo_without_stored_moments_warns_and_keeps_the_history(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -141,7 +141,7 @@ def test_undo_without_stored_moments_warns_and_keeps_the_history(
     assert verify(path).difference is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_killed_lab_keeps_events_that_a_later_generation_does_not_repeat(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -168,7 +168,7 @@ def test_commands_after_deleting_an_old_branch_count_as_new(tmp_path: Path) -> N
         assert schema.older_commands(connection) == connection.execute("SELECT max(number) FROM command").fetchone()[0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rehearsal_and_ask_store_their_moments(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = tmp_path / "lab.hvlab"
     assert cli.main(["rehearse", str(LABS.parent / "start_by_priority.toml"), "--lab", str(path)]) == 0
@@ -184,7 +184,7 @@ def test_rehearsal_and_ask_store_their_moments(tmp_path: Path, monkeypatch: pyte
         assert all(mark.undone for mark in lab.timeline.commands)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", ["1-r2-article.hvlab", *sorted(f"{one.parent.name}/{one.name}" for one in LABS.glob("0.*/*.hvlab"))]
 )
@@ -215,7 +215,7 @@ def test_released_lab_is_rewound_to_each_command_and_branched_there(name: str, t
     assert verify(path).difference is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_other_wording_and_task_numbers_are_no_difference() -> None:
     """In this lab of 0.1, command 7 cancels a task that has another number today."""
     path = LABS / "2-2008r2.hvlab"
@@ -226,7 +226,7 @@ def test_other_wording_and_task_numbers_are_no_difference() -> None:
     assert world_at(kept, path)[1].endswith("may differ from the original.")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_command_of_another_branch_is_refused(tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "1-r2-article.hvlab", tmp_path / "old.hvlab"))
     with driven(path) as lab:
@@ -235,7 +235,7 @@ def test_command_of_another_branch_is_refused(tmp_path: Path) -> None:
             lab.answer(lab.session.look_at(other.time_ns, command=other.number))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("undo_count", [1, 2, 3])
 def test_undo_to_a_command_that_has_to_wait_is_redone_or_continued(undo_count: int, tmp_path: Path) -> None:
     """In this lab of 0.2, the last four commands follow a storage migration that takes longer today."""

@@ -74,8 +74,7 @@ def of_states(record: ClusterRecord) -> dict[str, Any]:
     }
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1-r2-article.hvlab")
+@pytest.mark.slow
 def test_released_lab_opens_completely_and_leaves_a_backup(name: str, tmp_path: Path) -> None:
     facts, path = FACTS[name], copy_of(name, tmp_path)
     kept = read_lab(path)
@@ -103,8 +102,7 @@ def rows_of(path: Path) -> dict[str, list[Any]]:
         return {table: connection.execute(query).fetchall() for table, query in queries.items()}
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("2-2025-isolated.hvlab")
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(one.name for one in (LABS / "0.2").glob("*.hvlab")))
 def test_converted_0_2_lab_keeps_every_row_and_continues(name: str, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / name, tmp_path / name))
@@ -134,8 +132,7 @@ def test_recovery_keeps_vm_metrics_of_a_released_lab(tmp_path: Path) -> None:
     assert rows_of(report.to)["vm_sample"] == rows_of(path)["vm_sample"] != []
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1-r2-article.hvlab")
+@pytest.mark.slow
 def test_every_branch_command_event_and_state_can_be_read(name: str) -> None:
     facts = FACTS[name]
     with open_for_reading(LABS / name) as connection:
@@ -160,7 +157,7 @@ def test_verify_does_not_confirm_what_it_could_not_replay(capsys: pytest.Capture
     assert not any("agree" in line for line in said)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [SMALLEST, "3-2008r2sp1.hvlab"])
 def test_released_lab_shows_its_past_and_continues(name: str, tmp_path: Path) -> None:
     path = copy_of(name, tmp_path)
@@ -185,7 +182,7 @@ def test_released_lab_shows_its_past_and_continues(name: str, tmp_path: Path) ->
     assert sum(branch.commands for branch in found.branches) >= 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_old_undone_command_is_replayed_from_an_old_state(tmp_path: Path) -> None:
     """Undoing the last command moves it to a branch that starts at a state saved by this version."""
     name = "3-2008r2sp1.hvlab"
@@ -203,7 +200,7 @@ def test_old_undone_command_is_replayed_from_an_old_state(tmp_path: Path) -> Non
     assert (kept.is_older, kept.checkpoint_ns, len(kept.commands)) == (True, 0, 24)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_finished_tasks_are_reconstructed_from_events(tmp_path: Path) -> None:
     lab = opened(copy_of(SMALLEST, tmp_path))
     session = lab.session
@@ -227,7 +224,7 @@ def test_finished_tasks_are_reconstructed_from_events(tmp_path: Path) -> None:
     assert ended[-1] == saved
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_requests_of_every_kind_are_still_understood() -> None:
     rows = msgspec.msgpack.decode((LABS / "requests.msgpack").read_bytes(), type=list[bytes])
     kinds = set()
@@ -248,7 +245,7 @@ def mark_vms(plain: loading.Plain) -> None:
         vm["tags"] = [*vm.get("tags", ()), "of before"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_current_lab_opens_after_a_format_upgrade(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(loading, "FORMAT", loading.FORMAT + 1)
     path = copy_of(SMALLEST, tmp_path)
@@ -291,8 +288,7 @@ def test_newer_and_corrupt_checkpoints_give_clear_errors() -> None:
         saved_world.restore(msgspec.msgpack.encode(plain | {"cluster": 7}))
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1-r2-article.hvlab-3")
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "other"), [(SMALLEST, 3), ("2-2008r2.hvlab", 1), ("0.2/4-2022-upgrade.hvlab", 2)])
 def test_undo_and_switching_back_work_on_another_old_branch(name: str, other: int, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / name, tmp_path / "old.hvlab"))
@@ -307,7 +303,7 @@ def test_undo_and_switching_back_work_on_another_old_branch(name: str, other: in
     assert verify(path).difference is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_runbook_has_both_old_and_new_steps(tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / "2-2025-isolated.hvlab", tmp_path / "old.hvlab"))
     old = runbook_of(path)

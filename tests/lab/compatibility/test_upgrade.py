@@ -92,7 +92,7 @@ def version(path: Path) -> int:
         return int(connection.execute("PRAGMA user_version").fetchone()[0])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_old_lab_is_upgraded_and_backed_up(path: Path) -> None:
     session = Session.open(path)
     assert not session.is_read_only
@@ -110,7 +110,7 @@ def test_old_lab_is_upgraded_and_backed_up(path: Path) -> None:
     assert kept.reached_ns == 90 * 10**9
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_metrics_survive_the_upgrade(path: Path) -> None:
     session = Session.open(path)
     session.start()
@@ -129,7 +129,7 @@ def test_reading_does_not_modify_the_lab(path: Path) -> None:
     assert path.read_bytes() == before
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_open_elsewhere_is_read_in_memory(path: Path) -> None:
     lock = LabLock.taken(path)
     assert lock is not None
@@ -142,7 +142,7 @@ def test_lab_open_elsewhere_is_read_in_memory(path: Path) -> None:
     assert version(path) == 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_backup_is_never_overwritten(path: Path) -> None:
     backup = path.with_name("old.hvlab.before-v2")
     backup.write_text("somebody's own")
@@ -162,7 +162,7 @@ def test_invalid_lab_is_left_unchanged(path: Path) -> None:
     assert [one.name for one in path.parent.iterdir()] == ["old.hvlab"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_readable_part_of_a_damaged_lab_is_recovered_with_its_past(path: Path, tmp_path: Path) -> None:
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("UPDATE event SET message = x'ff' WHERE serial = 1")

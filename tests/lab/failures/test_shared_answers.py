@@ -58,7 +58,7 @@ def answers_along(seed: int) -> list[object]:
     return answers
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_results_are_the_same_without_the_cache(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     shared = answers_along(seed)
@@ -78,7 +78,7 @@ def test_each_failure_is_simulated_once(monkeypatch: pytest.MonkeyPatch) -> None
     assert lab.what_if().outcomes == first
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_drafts_for_one_state_get_the_answers_that_each_would_get_alone(seed: int) -> None:
     lab = tight_lab(seed)
@@ -112,7 +112,7 @@ def judgment_of(answer) -> tuple:
     return answer.refusals, answer.harm, answer.consequences, answer.tasks, answer.is_sketch, ranges, lines
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_verdict_after_a_sketch_is_the_one_without_it(seed: int) -> None:
     lab = tight_lab(seed)
@@ -155,7 +155,7 @@ def test_verdict_assesses_the_end_of_the_job_although_the_sketch_went_on(monkeyp
     assert assessed_ns == [answer.asked_ns + round(answer.duration_seconds * 1e9)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_another_disk_size_gets_its_own_answer_without_another_failover(monkeypatch: pytest.MonkeyPatch) -> None:
     lab = lab_of(nodes_of("ABC", 32, "2025") + "".join(static_vm(node, node, 18) for node in "ABC") + SPARE)
     lab.run(seconds=1)

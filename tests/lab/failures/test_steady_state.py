@@ -32,7 +32,7 @@ def test_trial_ends_in_the_second_after_the_last_restart(lab: Lab) -> None:
     assert 0 <= seconds_of(trial) - trial.recovery_seconds <= 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_trial_does_not_wait_for_a_copy_of_files(lab: Lab) -> None:
     alone = seconds_of(try_failure(lab.world, [CrashNode(FIRST)]))
     lab.ask("add-disks", vm="VMN2A", disks=[{"kind": "fixed", "name": "data", "size": "2000 GB", "volume": "V1"}])

@@ -15,6 +15,8 @@ from hvgui.engine.saving import saved_world
 from hvgui.lab.file.reading import read_lab, restore_world
 from hvgui.lab.running.session import Session
 
+pytestmark = pytest.mark.slow
+
 FORETOLD = """
 import sys, time
 from pathlib import Path
@@ -51,7 +53,6 @@ while True:
 """
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 @pytest.mark.parametrize("receipts", [1, 31])
 def test_acknowledged_commands_survive_a_kill(tmp_path: Path, receipts: int) -> None:
@@ -82,7 +83,6 @@ def test_acknowledged_commands_survive_a_kill(tmp_path: Path, receipts: int) -> 
     assert saved_world.snapshot(restore_world(kept, path)) == closed.world
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 def test_forecast_process_ends_when_its_parent_is_killed(tmp_path: Path) -> None:
     """The forecast process exits with its parent, because the pipe between them closes."""
@@ -153,7 +153,6 @@ if __name__ == "__main__":
 """
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="folders are not made read-only like this on Windows")
 def test_folder_turning_read_only_loses_no_data() -> None:
     """The folder belongs to `nobody`, because root can write anywhere. Open files stay writable."""

@@ -66,7 +66,7 @@ def test_own_log_is_applied(path: Path) -> None:
     assert [one.name for one in path.parent.iterdir()] == ["lab.hvlab"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_own_log_is_applied_however_often_it_restarted(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "MAX_LOG_BYTES", 20_000)
     session = Session.open(path)
@@ -80,7 +80,7 @@ def test_own_log_is_applied_however_often_it_restarted(path: Path, monkeypatch: 
     session.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_log_is_not_applied_to_a_restored_backup(path: Path) -> None:
     backup = path.read_bytes()
     session = Session.open(path)

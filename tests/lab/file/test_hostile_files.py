@@ -170,7 +170,7 @@ def test_damaged_name_leaves_no_file_open(path: Path, name: bytes, damaged: byte
     assert "is damaged: it contains names that can't be read" in refusal(path)
 
 
-@pytest.mark.quick_cases("DELETE FROM branch-branch 1 is missing")
+@pytest.mark.slow(but=["DELETE FROM branch-branch 1 is missing"])
 @pytest.mark.parametrize(
     ("statement", "reason"),
     [
@@ -210,7 +210,7 @@ def test_impossible_command(path: Path) -> None:
     assert "can't have been accepted" in refusal(path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_decompression_bomb_checkpoint(path: Path) -> None:
     bomb = zlib.compress(bytes(50_000_000), 9)
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
@@ -285,7 +285,7 @@ def _overwrite(data: bytearray, dice: random.Random) -> None:
     data[start : start + length] = dice.randbytes(length)
 
 
-@pytest.mark.quick_cases("_cut")
+@pytest.mark.slow(but=["_cut"])
 @pytest.mark.parametrize("harm", [_flip, _cut, _swap_pages, _overwrite])
 def test_randomly_damaged_file(path: Path, harm: Callable[[bytearray, random.Random], None]) -> None:
     """The lab is read or refused with a message, and the file isn't modified."""

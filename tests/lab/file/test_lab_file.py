@@ -131,7 +131,7 @@ def test_lab_has_only_one_writer(path: Path) -> None:
     again.release()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_continues_in_memory_when_the_disk_is_full(
     bench: Callable[..., Bench], tmp_path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
@@ -256,7 +256,7 @@ def test_failed_save_keeps_the_old_file_in_use(bench: Callable[..., Bench], tmp_
     assert read_lab(tmp_path / "lab.hvlab").reached_ns == one.loop.world.now_ns
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_events_are_restored_with_the_lab(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     answer: Future[Receipt] = Future()
@@ -287,7 +287,7 @@ def test_graph_history_is_restored(bench: Callable[..., Bench], tmp_path: Path) 
     assert set(due * NANOSECONDS) <= set(figures.time_ns), "whatever the speed, a row every thirty seconds"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.integers(1, metric_chunks.CHUNK_ROWS), st.integers(1, 64))
 def test_chunk_round_trips(rows: int, nodes: int) -> None:
     chunk = metric_chunks.NodeChunk()
@@ -300,7 +300,7 @@ def test_chunk_round_trips(rows: int, nodes: int) -> None:
     np.testing.assert_array_equal(found.time_ns, np.arange(1, rows + 1) * NANOSECONDS)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.binary(max_size=200), st.integers(-1, 400))
 def test_damaged_chunk_raises_value_error(data: bytes, rows: int) -> None:
     with pytest.raises(ValueError, match="a block of performance data"):
@@ -319,7 +319,7 @@ def thinned(moments: Iterable[tuple[int, float]]) -> list[SavedStateMark]:
     return kept
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3_600), st.floats(0.0, 0.25)), min_size=1, max_size=300))
 def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]]) -> None:
     """The first and the newest two are kept. Gaps in time and in work are bounded by age."""
@@ -334,7 +334,7 @@ def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]
     assert sum(one.work_seconds for one in kept[1:]) == pytest.approx(sum(work for _, work in gaps[1:]))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_week_of_checkpoints_is_thinned_to_a_few_hundred() -> None:
     """An idle week saved every minute keeps one state per minute for the last hour, and hours between the oldest."""
     kept = thinned((60.0 * number, 0.002) for number in range(7 * 24 * 60))

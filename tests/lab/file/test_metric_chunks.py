@@ -39,7 +39,7 @@ def chunk_of(samples: list[MetricsSample]) -> metric_chunks.VmChunk:
     return chunk
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(40, 100))
 @given(st.integers(1, 40), st.integers(1, 150), st.integers(0, 2**32 - 1))
 def test_vm_metrics_round_trip_at_their_stored_resolution(rows: int, vms: int, seed: int) -> None:
@@ -72,7 +72,7 @@ def test_metric_that_was_not_recorded_is_unknown() -> None:
     assert np.isnan(figures[1:]).all()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(40, 100))
 @given(st.integers(1, 30), st.integers(0, 31), st.integers(1, 100))
 def test_chunk_can_be_split_in_two(rows: int, cut: int, vms: int) -> None:
@@ -88,14 +88,14 @@ def test_chunk_can_be_split_in_two(rows: int, cut: int, vms: int) -> None:
     np.testing.assert_array_equal(np.concatenate([figures for _, figures in read], axis=1), whole[1])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.binary(max_size=300), st.integers(-1, 200))
 def test_garbage_raises_value_error(data: bytes, rows: int) -> None:
     with pytest.raises(ValueError, match="performance data"):
         metric_chunks.check_vm_chunk(data, rows)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.data())
 def test_corrupt_chunk_decodes_or_raises_value_error(data: st.DataObject) -> None:
     dice = np.random.default_rng(3)
@@ -113,7 +113,7 @@ def test_a_chunk_that_claims_to_be_huge_is_refused_before_it_is_unpacked() -> No
         metric_chunks.check_vm_chunk(bytes(packed), 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_metrics_survive_reopening(bench: Callable[..., Any], tmp_path: Path) -> None:
     """A branch from minute 5 of 10 turns the VM off. Each branch has its own performance data."""
     path = tmp_path / "lab.hvlab"
@@ -148,7 +148,7 @@ def test_vm_metrics_survive_reopening(bench: Callable[..., Any], tmp_path: Path)
     assert main_line.time_ns[-1] >= 570 * NANOSECONDS
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_version_2_lab_gets_storage_for_vm_metrics(bench: Callable[..., Any], tmp_path: Path) -> None:
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)

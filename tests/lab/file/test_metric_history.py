@@ -21,6 +21,8 @@ from hvgui.lab.messages.frames import FigureHistory, VmFigures
 from hvgui.requests.vms.lifecycle import PauseVm
 from tests.harness.clusters.first_lab import first_lab
 
+pytestmark = pytest.mark.slow
+
 ExpectLog = Callable[[str], AbstractContextManager[list[str]]]
 HOUR, DAY = 3_600, 86_400
 VMS = 3
@@ -62,7 +64,6 @@ def read(file: LabFile, vm: int = 0) -> tuple[FigureHistory, VmFigures]:
     )
 
 
-@pytest.mark.thorough
 def test_three_months_of_history_stay_small_with_recent_detail(file: LabFile) -> None:
     days = 90
     lived(file, 1_800, days * DAY, 1_800)
@@ -80,7 +81,6 @@ def test_three_months_of_history_stay_small_with_recent_detail(file: LabFile) ->
     assert [spacing_seconds(age * NANOSECONDS) for age in (HOUR, 2 * DAY, 8 * DAY, 61 * DAY)] == [60, 900, 7200, 43200]
 
 
-@pytest.mark.thorough
 def test_thinned_values_are_means_not_single_samples(file: LabFile) -> None:
     lived(file, 300, 20 * DAY, 300)
     nodes, vm = read(file, vm=VMS - 1)
@@ -93,7 +93,6 @@ def test_thinned_values_are_means_not_single_samples(file: LabFile) -> None:
     assert np.allclose(nodes.vms_cpu_share[aged], 0.5, atol=0.03)
 
 
-@pytest.mark.thorough
 def test_per_minute_history_from_older_versions_is_thinned(file: LabFile, monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as older:
         older.setattr(LabFile, "thin_samples", lambda *_: iter(()))
@@ -107,7 +106,6 @@ def test_per_minute_history_from_older_versions_is_thinned(file: LabFile, monkey
     assert vm.time_ns[0] <= HOUR * NANOSECONDS
 
 
-@pytest.mark.thorough
 def test_damaged_chunk_is_skipped(file: LabFile, expect_log: ExpectLog) -> None:
     lived(file, 60, 6 * HOUR, 60)
     file.connection.execute("UPDATE vm_sample SET columns = x'00' WHERE step_seconds = 60 AND start_ns < 4000000000000")
@@ -119,7 +117,6 @@ def test_damaged_chunk_is_skipped(file: LabFile, expect_log: ExpectLog) -> None:
     assert 2 * HOUR * NANOSECONDS <= moments[0] <= 3 * HOUR * NANOSECONDS
 
 
-@pytest.mark.thorough
 def test_undo_moves_later_thinned_history_with_the_undone_branch(file: LabFile) -> None:
     lived(file, 1_800, 20 * DAY, 1_800)
     before = read(file)[1].time_ns

@@ -68,7 +68,7 @@ PARTS = st.lists(
 )
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(PARTS, PARTS)
 def test_patch_turns_any_parts_into_any_others(before: list[bytes], after: list[bytes]) -> None:
@@ -82,7 +82,7 @@ def test_patch_that_does_not_fit_is_refused(steps: list[tuple[int, int]]) -> Non
         apply_patch([b"a", b"b"], msgspec.msgpack.encode([[steps, zlib.compress(b"abc")]]))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_what_does_not_change_is_stored_once_even_across_sessions(tmp_path: Path, record: ClusterRecord) -> None:
     path, noise = tmp_path / "lab.hvlab", random.Random(1).randbytes(100_000).hex()
     lived(path, replace(record, collected=noise))
@@ -103,7 +103,7 @@ def test_click_with_many_requests_stores_two_moments(tmp_path: Path, record: Clu
         assert sql(path, "SELECT command, is_before FROM moment") == [(1, 1), (40, 0)], "and without closing"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_chains_end_and_outlive_a_deleted_branch(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -123,7 +123,7 @@ def test_chains_end_and_outlive_a_deleted_branch(
     assert verify(path).difference is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_damaged_moment_is_replayed_reported_and_left_out_by_recovery(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -75,7 +75,7 @@ def turn(loop: EngineLoop, clock: Hand) -> bool:
     return rest is not None
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(15, 30))
 @given(MOVES, st.sampled_from([2e-5, 7e-4, 3e-3]))
 def test_replaying_the_journal_gives_the_same_world(
@@ -111,7 +111,7 @@ def test_replaying_the_journal_gives_the_same_world(
     assert saved_world.snapshot(again) == saved_world.snapshot(loop.world)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=40)
 @given(MOVES, st.integers(0, 7))
 def test_intermediate_checkpoint_changes_nothing(

@@ -45,7 +45,7 @@ def changed(path: Path, statement: str) -> bytes:
     return path.read_bytes()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_damaged_event_loses_only_that_event(path: Path, tmp_path: Path) -> None:
     whole = read_lab(path)
     before = changed(path, "UPDATE event SET message = 'All is well' WHERE serial = 2")
@@ -60,7 +60,7 @@ def test_damaged_event_loses_only_that_event(path: Path, tmp_path: Path) -> None
     session.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_lost_state_is_replayed_from_the_previous_one(path: Path, tmp_path: Path) -> None:
     whole = read_lab(path)
     newest = "(SELECT max(number) FROM checkpoint)"
@@ -71,7 +71,7 @@ def test_lost_state_is_replayed_from_the_previous_one(path: Path, tmp_path: Path
     assert verify(report.to).agrees
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_lost_command_after_the_last_state_ends_the_branch(path: Path, tmp_path: Path) -> None:
     newest = "(SELECT max(number) FROM checkpoint)"
     changed(path, f"DELETE FROM checkpoint WHERE number = {newest}")  # noqa: S608 - ours
@@ -84,7 +84,7 @@ def test_lost_command_after_the_last_state_ends_the_branch(path: Path, tmp_path:
     session.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_overwritten_pages_lose_only_their_table(path: Path, tmp_path: Path) -> None:
     """Each table is overwritten in turn. The rest is recovered, or there is an error message."""
     whole = path.read_bytes()
@@ -102,7 +102,7 @@ def test_overwritten_pages_lose_only_their_table(path: Path, tmp_path: Path) -> 
     assert saved >= len(whole) // 4096 // 2
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("missing_bytes", [1, 4096, 5000])
 def test_file_that_was_cut_short_keeps_its_commands(path: Path, tmp_path: Path, missing_bytes: int) -> None:
     cut = path.read_bytes()[:-missing_bytes]
@@ -121,14 +121,14 @@ def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     assert [one.name for one in tmp_path.iterdir()] == ["lab.hvlab"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_existing_file_is_not_overwritten(path: Path, tmp_path: Path) -> None:
     (tmp_path / "taken.hvlab").write_text("mine")
     with pytest.raises(LabError, match="already exists"):
         Session.salvage(path, tmp_path / "taken.hvlab")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_tampered_table_is_skipped(path: Path, tmp_path: Path) -> None:
     changed(path, "ALTER TABLE event RENAME TO events")
     changed(path, "CREATE VIEW event AS SELECT * FROM events")
@@ -137,7 +137,7 @@ def test_tampered_table_is_skipped(path: Path, tmp_path: Path) -> None:
     assert report.commands_read == 3
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, tmp_path: Path) -> None:
     heard: list[float] = []
     Session.salvage(path, tmp_path / "whole.hvlab", heard.append)
@@ -159,7 +159,7 @@ def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, 
         assert {one.name for one in tmp_path.iterdir()} == names, "nothing is left behind"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_branch_with_an_absurd_length_is_not_followed(path: Path, tmp_path: Path) -> None:
     """A corrupted timestamp must not cause a replay of years."""
     changed(path, "UPDATE branch SET reached_ns = 9000000000000000000")

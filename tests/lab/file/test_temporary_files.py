@@ -61,7 +61,7 @@ REHEARSED = ("rehearse", "chaos-night", "--force", "--lab")
 BALANCED = ("balance", "--apply")
 
 
-@pytest.mark.quick_cases("12-words0")
+@pytest.mark.slow(but=["12-words0"])
 @pytest.mark.parametrize(
     ("pages", "words"),
     [
@@ -88,7 +88,7 @@ def test_full_disk_leaves_the_old_lab(
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_full_disk_leaves_an_unattended_lab_unchanged(lab: Path, disk: Limit) -> None:
     before = lab.read_bytes()
     disk(14)
@@ -124,7 +124,7 @@ def test_incomplete_draft_does_not_replace_the_lab(lab: Path) -> None:
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_that_is_open_is_not_overwritten(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     session = Session.open(lab)
     for words in (("new", "--force"), ("inventory", str(INVENTORY), "--force", "-o"), REHEARSED, BALANCED):
@@ -156,7 +156,7 @@ main(["rehearse", "chaos-night", "--lab", sys.argv[1]])
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 def test_next_writer_cleans_up_after_a_killed_rehearsal(tmp_path: Path, record: ClusterRecord) -> None:
     others = [".notes.txt.0123abcd.part", ".x.hvlab.part", "mine.part"]

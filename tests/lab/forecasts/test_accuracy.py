@@ -112,7 +112,7 @@ def _snapshot() -> int:
     return company(TakeSnapshot(SQL)).cluster.vms[SQL].snapshots[0].id
 
 
-@pytest.mark.quick_cases("import")
+@pytest.mark.slow(but=["import"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_duration_matches_the_forecast(kind: str) -> None:
     before, asked = KINDS[kind]
@@ -139,7 +139,7 @@ def test_merge_duration_matches_the_forecast(is_off: bool) -> None:
     assert in_seconds(world.now_ns - began_ns) == pytest.approx(foretold.merge_seconds, rel=0.05, abs=0.5)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_five_clones_take_five_times_as_long_as_one() -> None:
     """The clones share the storage, so the forecast for one doesn't apply to all five."""
     world = company(*OFF)

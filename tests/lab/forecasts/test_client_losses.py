@@ -48,7 +48,7 @@ def test_link_that_is_too_slow_stalls_the_video(lab: Lab) -> None:
     assert losses(lab, "set-link-speed", node="A", network=lab.networks[0].name, speed="1 Mbit/s") == (0, 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cut_link_costs_the_connections_of_its_node() -> None:
     lab = Lab.sample("small-business-2")
     on_node = sum(vm.clients.connections for vm in lab.vms if vm.is_running and vm.owner == lab.nodes["HV01"].id)

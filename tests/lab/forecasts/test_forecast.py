@@ -127,7 +127,7 @@ def test_other_random_outcomes_stay_within_the_range(record: ClusterRecord, seed
         assert span.low <= figure <= span.high
 
 
-@pytest.mark.quick_cases("live")
+@pytest.mark.slow(but=["live"])
 @pytest.mark.parametrize(
     "request_",
     [MIGRATE, ShutDownVm(VmId(0)), PauseVm(VmId(0))],
@@ -229,7 +229,7 @@ def test_reduced_world_gives_the_same_forecast() -> None:
     assert foretold.tasks[0] == what_happens(world, request)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unrelated_migration_is_left_out() -> None:
     """Two nodes that share nothing with ours are left out, along with their activity."""
     big = sample("r2-maximum")
@@ -402,7 +402,7 @@ def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monke
     assert (first.seen_at_shutdown, second.seen_at_shutdown) == ([True], [True])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_killed_forecast_process_loses_no_answer(
     hard_record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -428,7 +428,7 @@ def test_killed_forecast_process_loses_no_answer(
     assert multiprocessing.active_children() == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_clone_and_import_match_their_forecasts() -> None:
     world = new_world(storage_record(replace(busy_guest(), state=VmState.OFF, assigned_bytes=0), busy_guest(1, 1)), 1)
     asked = CloneVm(vm=VmId(0), name="COPY", guid="00000000-0000-0000-0000-0000000000cc", to=NodeId(1))

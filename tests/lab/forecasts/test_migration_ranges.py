@@ -14,9 +14,9 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from tests.harness.engine.engine_world import NODE2, VM, guest, lab_record
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("LiveMigrate")
+
 @pytest.mark.parametrize("kind", [LiveMigrate, QuickMigrate, MoveVm])
 @settings(max_examples=12, deadline=None, derandomize=True)
 @given(

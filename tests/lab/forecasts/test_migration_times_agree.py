@@ -40,7 +40,7 @@ def test_single_move_of_a_plan_has_the_ranges_of_migrate(world: World) -> None:
     assert blackout_text(move.blackout_seconds, time_range, is_real=True) in alone.message
 
 
-@pytest.mark.parametrize("name", ["", pytest.param("inherited-cluster", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("name", ["", pytest.param("inherited-cluster", marks=pytest.mark.slow)])
 def test_moves_that_share_a_link_take_as_long_as_planned(world: World, name: str) -> None:
     if name:
         world = Lab.sample(name).world
@@ -82,7 +82,7 @@ def test_plan_that_is_too_long_to_try_says_so(world: World, monkeypatch: pytest.
     assert range_of_moves(world.cluster, plan.moves, plan.seconds) is not None
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_answer_names_whose_clients_may_notice_and_for_how_long(world: World) -> None:
     together = tuple(map(request_for_move, plan_balance(world, EMPTY_IT).round_of(1)))
     answers = (

@@ -129,7 +129,7 @@ def test_disk_that_can_outgrow_its_volume_warns_until_the_volume_is_extended() -
     assert result_of(forecast, lab).rating is Rating.GOOD
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_move_warns_of_the_pool_while_it_holds_both_copies() -> None:
     volumes = "".join(f'[[pool.volume]]\nname = "{name}"\nsize = "3 TB"\nthin = true\n' for name in ("T1", "T2"))
     pool = f'[pool]\ndrives = 4\ndrive_size = "1 TB"\n{volumes}'
@@ -153,7 +153,7 @@ def test_move_warns_of_the_pool_while_it_holds_both_copies() -> None:
 # What the run shows
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_move_that_starves_its_guest_warns_alike_everywhere_until_it_is_cured() -> None:
     lab = database_beside_second_volume()
     move = MoveStorage(lab.vms["DB"].id, lab.volumes["Volume2"].id)
@@ -170,7 +170,7 @@ def test_move_that_starves_its_guest_warns_alike_everywhere_until_it_is_cured() 
     assert still_observed(forecast, lab) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_guest_that_starved_before_is_not_blamed_on_a_later_job() -> None:
     lab = database_beside_second_volume()
     carry_out(lab, "move-storage", vm="DB", volume="Volume2")
@@ -178,7 +178,7 @@ def test_guest_that_starved_before_is_not_blamed_on_a_later_job() -> None:
     assert observed_in(lab.forecast("set-processors", vm="DB", processor_weight=200)) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_limit_on_processors_is_said_once() -> None:
     forecast = database_beside_second_volume().forecast("set-processors", vm="DB", processor_limit=30)
 
@@ -186,7 +186,7 @@ def test_limit_on_processors_is_said_once() -> None:
     assert [remark for remark in forecast.brief.remarks if remark.rating.is_trouble] == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_starving_that_rests_on_an_assumed_load_is_only_a_note(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(guest_shares, "is_load_guessed", lambda *_: True)
 
@@ -197,7 +197,7 @@ def test_starving_that_rests_on_an_assumed_load_is_only_a_note(monkeypatch: pyte
     assert note.text.endswith("That rests on an assumed load or speed.")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("memory", "codes"), [("10 GB", [SPOILS_EARLIER_WORK]), ("512 MB", [])])
 def test_job_warns_if_a_running_drain_only_fails_with_it(memory: str, codes: list[str]) -> None:
     nodes = nodes_of("A", 128) + '[[node]]\nname = "B"\nmemory = "64 GB"\n'
@@ -216,7 +216,7 @@ def test_job_warns_if_a_running_drain_only_fails_with_it(memory: str, codes: lis
     assert SPOILS_EARLIER_WORK not in still_observed(forecast, lab)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_shutdown_warns_if_the_vm_cannot_start_again() -> None:
     memory = 'memory = { dynamic = true, startup = "32 GB", minimum = "2 GB", maximum = "64 GB" }'
     big = f'[[vm]]\nname = "BIG"\nnode = "A"\nload = {{ memory = 0.1 }}\n{memory}\n'
@@ -243,7 +243,7 @@ def test_pass_through_disk_warns_that_checkpoints_end() -> None:
     assert observed_in(lab.forecast("set-processors", vm="WEB", processor_weight=200)) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_guest_that_starves_a_little_more_gets_no_warning() -> None:
     lab = database_beside_second_volume(iops=100, is_redirected=False)
     carry_out(lab, "set-processors", vm="DB", processor_limit=30)

@@ -30,7 +30,7 @@ def said_of_heartbeat(lab: Lab) -> set[str]:
     return (in_health | in_checks) & OF_HEARTBEAT
 
 
-@pytest.mark.quick_cases("LostCommunication-turn-off start")
+@pytest.mark.slow(but=["LostCommunication-turn-off start"])
 @pytest.mark.parametrize("requests", ["turn-off start", "reset", "restart"])
 @pytest.mark.parametrize("heartbeat", ["LostCommunication", "OkApplicationsCritical"])
 def test_boot_ends_what_the_heartbeat_has_said(heartbeat: str, requests: str, tmp_path: Path) -> None:
@@ -59,7 +59,7 @@ def test_saved_guest_still_hangs_when_it_resumes(tmp_path: Path) -> None:
     assert "guest-silent" in said_of_heartbeat(lab)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_critical_application_ends_with_the_boot_of_its_guest(tmp_path: Path) -> None:
     lab = lab_with("OkApplicationsCritical", tmp_path)
     assert "guest-application" in said_of_heartbeat(lab)

@@ -46,7 +46,7 @@ def test_preview_matches_the_actual_values_and_duration():
     assert [vm.owner for vm in found.vms] == [NODE2]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_long_preview_keeps_few_points_from_beginning_to_end():
     found = preview(new_world(lab_record(guest()), 1), PreviewQuestion((), (RECEIVED,), min_seconds=1500))
     assert len(found.seconds) <= 600

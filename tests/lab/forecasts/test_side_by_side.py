@@ -51,7 +51,7 @@ def _drivers_compared(record: ClusterRecord) -> SideBySide:
     return side_by_side(new_world(record), SideQuestion(SideSubject.DRIVERS, NodeId(1), LINUX))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("link_rate", "iops"), [(GIGABIT / 20, 500.0), (GIGABIT, 2_000.0), (4 * GIGABIT, 6_000.0)])
 def test_full_load_gets_what_the_link_and_the_storage_deliver(link_rate: float, iops: float) -> None:
     record = sample("article-lab")
@@ -66,7 +66,7 @@ def test_full_load_gets_what_the_link_and_the_storage_deliver(link_rate: float, 
     assert answer.lacks.vm_iops <= min(iops, 1_500.0)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "vcpus", "gigabits"), [("2008 R2", 4, 4), ("2022", 1, 4), ("2022", 4, 16)])
 def test_drivers_deliver_no_more_than_the_processors_handle(release: str, vcpus: int, gigabits: int) -> None:
     record = lab_record(replace(guest(), vcpus=vcpus), profile=PROFILES[release])
@@ -75,7 +75,7 @@ def test_drivers_deliver_no_more_than_the_processors_handle(release: str, vcpus:
     assert answer.has.vm_network_bytes_per_second == gigabits * GIGABIT
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("lack", ["adapter", "link", "shared storage"])
 def test_demand_is_no_result_where_no_limit_is_known(lack: str) -> None:
     record = sample("article-lab")

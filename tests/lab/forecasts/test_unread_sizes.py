@@ -105,7 +105,7 @@ def test_unread_path_is_no_refusal_without_a_shared_volume(tmp_path: Path) -> No
     assert task.state == "succeeded"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("has_limit", "duration"), [(True, "up to 90 min"), (False, "unknown time")])
 def test_runbook_gives_the_export_of_an_unread_file_time(tmp_path: Path, has_limit: bool, duration: str) -> None:
     inventory = barely_read()

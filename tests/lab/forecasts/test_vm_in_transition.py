@@ -65,7 +65,7 @@ def test_only_the_migration_of_that_vm_warns(tmp_path: Path) -> None:
     assert KIND not in [problem.code for problem in other.problems]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["Starting", "Stopping", "Saving"])
 def test_plan_warns_of_the_vm(state: str, tmp_path: Path) -> None:
     findings = lab_with_web_in(state, tmp_path).plan_maintenance().findings
@@ -83,7 +83,7 @@ def test_only_a_poll_that_has_an_answer_clears_it(tmp_path: Path) -> None:
     assert not move_warns(polled(record, VmState.OFF))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("state", [VmState.STARTING, VmState.STOPPING, VmState.SAVING])
 def test_poll_finds_it_too(state: VmState, tmp_path: Path) -> None:
     lab = lab_with_web_in("Running", tmp_path)

@@ -45,7 +45,7 @@ def test_member_is_evicted_by_a_blackout_beyond_its_heartbeats(
     assert (EVICTED in forecast.brief.text.replace("\xa0", " ")) is is_evicted
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drain_and_quick_migration_evict_too_but_a_move_does_not(tmp_path: Path) -> None:
     lab = mail_lab(tmp_path, "guest_cluster = true")
     assert "evicted" in lab.forecast("drain-node", node="N1").brief.text
@@ -53,7 +53,7 @@ def test_drain_and_quick_migration_evict_too_but_a_move_does_not(tmp_path: Path)
     assert "evicted" not in lab.forecast("move", vm="MAIL", to="N2").brief.text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "is_named"), [("standard", True), ("production", False)])
 def test_only_checkpoints_with_memory_are_named_and_they_color_nothing(kind: str, is_named: bool) -> None:
     lab = Lab.new(nodes=2, vms=2, platform="2022")

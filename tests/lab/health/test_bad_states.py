@@ -69,7 +69,7 @@ def test_every_state_in_the_table_has_bad_values() -> None:
     assert {path for path in states if not properties()[path].bad} == others
 
 
-@pytest.mark.quick_cases("cluster.DrainOnShutdown-False-0")
+@pytest.mark.slow(but=["cluster.DrainOnShutdown-False-0"])
 @pytest.mark.parametrize(("path", "name", "number"), BAD_VALUES)
 def test_bad_value_gives_a_finding_by_its_name_and_its_number(
     path: str, name: str, number: int | None, folder: Path
@@ -142,7 +142,7 @@ def test_kind_of_witness_comes_from_its_type(folder: Path) -> None:
     assert models == [QuorumModel.NODE_AND_DISK, QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD]
 
 
-@pytest.mark.quick_cases("disk-2")
+@pytest.mark.slow(but=["disk-2"])
 @pytest.mark.parametrize("nodes", [2, 3])
 @pytest.mark.parametrize("kind", WITNESSES)
 def test_failed_witness_has_failed_in_the_lab_and_in_its_inventory(kind: str, nodes: int, folder: Path) -> None:
@@ -178,7 +178,7 @@ def test_state_of_a_share_is_inferred_in_an_older_file(
     assert ("unknown" if doubts(cluster, Question.QUORUM) else state) == expected
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_another_witness_works_in_place_of_the_failed_one(folder: Path) -> None:
     cluster_of(with_value("quorum.State", "Failed"), folder)
     lab = Lab.inventory(folder / "inventory.json")

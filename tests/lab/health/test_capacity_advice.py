@@ -28,8 +28,7 @@ def _without_auto_start(read: dict[str, Any]) -> dict[str, Any]:
     return read
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("no auto start")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "read",
     [
@@ -51,21 +50,21 @@ def test_room_is_counted_once_every_obstacle_is_accepted(read: dict[str, Any], t
     assert after.answer.sentence.startswith("The cluster can't safely lose N1 today. Apart from the accepted")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_option_counts_the_room_beside_an_accepted_risk(tmp_path: Path) -> None:
     lab = Lab(imported(_without_auto_start(inventory(vm(0), vm(1, "N2"))), tmp_path).record)
     lab.accept_risk("no-restart:vm0")
     assert min(option.room.vms for option in lab.capacity().options) > 0
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_accepted_finding_on_the_same_vm_leaves_another_obstacle_open(tmp_path: Path) -> None:
     lab = Lab(imported(_without_auto_start(inventory(vm(0, **_LOCAL_DISK), vm(1, "N2"))), tmp_path).record)
     lab.accept_risk("no-restart:vm0")
     assert _report(lab).room.vms == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_advised_memory_leaves_no_finding_on_memory(tmp_path: Path) -> None:
     world = Lab(imported(inventory(*(vm(row, f"N{row % 2 + 1}", gib=68) for row in range(8))), tmp_path).record).world
     fix = check_health(world).finding("no-reserve").fix
@@ -73,7 +72,7 @@ def test_advised_memory_leaves_no_finding_on_memory(tmp_path: Path) -> None:
     assert [finding.title for finding in check_health(world).findings if "memory" in finding.title] == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_no_auto_start_is_one_finding_and_a_red_obstacle(tmp_path: Path) -> None:
     lab = Lab(imported(_without_auto_start(inventory(vm(0), vm(1, "N2"))), tmp_path).record)
     about_it = (finding for finding in check_health(lab.world).findings if "VM0" in finding.title.upper())

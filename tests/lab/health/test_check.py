@@ -27,6 +27,8 @@ from hvgui.requests.health.risks import AcceptRisk, accept, reopen
 from tests.harness.inventories.imperfect_inventories import write_readings
 from tests.harness.inventories.kept_imports import import_once
 
+pytestmark = pytest.mark.slow
+
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 NINE = (
     *("volume-full:csv3", "drive-failing:shv023", "vm-too-large:erpsql01", "local-iso:app07", "old-checkpoint:file01"),
@@ -54,7 +56,6 @@ def _serious(report: HealthReport) -> tuple[str, ...]:
     return tuple(finding.key for finding in report.findings if finding.severity is not HealthSeverity.INFO)
 
 
-@pytest.mark.thorough
 def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() -> None:
     report = _november()
     assert _serious(report) == NINE
@@ -69,14 +70,12 @@ def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() ->
     assert report.cards[0].detail == "2 of 5 nodes can fail safely, and LIC01 doesn't fail over"
 
 
-@pytest.mark.thorough
 def test_first_look_has_the_same_causes_and_promises_nothing() -> None:
     assert _serious(first_look(Cluster(_record("november")))) == NINE
     sound = first_look(Cluster(sample("hyperconverged")))
     assert Rating.GOOD not in (sound.rating, sound.cards[2].rating)
 
 
-@pytest.mark.thorough
 def test_nine_problems_are_gone_after_their_fixes() -> None:
     world = new_world(_record("november"))
     for key in NINE:
@@ -91,7 +90,6 @@ def test_nine_problems_are_gone_after_their_fixes() -> None:
     assert (after.rating_in_lab, after.rating) == (Rating.GOOD, Rating.BAD)
 
 
-@pytest.mark.thorough
 def test_fix_is_tried_on_a_copy_with_figures_before_and_after() -> None:
     world = new_world(_record("november"))
     state = saved_world.snapshot(world)
@@ -105,7 +103,6 @@ def test_fix_is_tried_on_a_copy_with_figures_before_and_after() -> None:
     assert "already empty" in try_fix(world, iso).refused
 
 
-@pytest.mark.thorough
 def test_old_checkpoint_gives_the_upper_limit_that_requests_warn_of() -> None:
     cluster = new_world(_record("november")).cluster
     vm = next(vm for vm in cluster.vms.values() if vm.name == "FILE01")
@@ -114,14 +111,11 @@ def test_old_checkpoint_gives_the_upper_limit_that_requests_warn_of() -> None:
     assert f"or up to {format_bytes(max_bytes)} if no new data replaces old data." in " ".join(details)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("small-business")
 @pytest.mark.parametrize("name", ["small-business", "todays-business"])
 def test_sound_cluster_has_no_critical_finding(name: str) -> None:
     assert check_health(new_world(sample(name))).count(HealthSeverity.CRITICAL) == 0
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "key", "consequence"),
     [
@@ -140,7 +134,6 @@ def _apply(world: World, request: AcceptRisk) -> None:
     assert run.apply(world, request, Silent()).accepted
 
 
-@pytest.mark.thorough
 def test_accepted_risk_stays_in_the_next_reading_until_it_is_reopened() -> None:
     world, iso = new_world(_record("november")), _found(_november(), "local-iso:app07")
     _apply(world, accept(iso, "Until Monday"))
@@ -153,14 +146,12 @@ def test_accepted_risk_stays_in_the_next_reading_until_it_is_reopened() -> None:
     assert not run.apply(later, reopen(iso), Silent()).accepted
 
 
-@pytest.mark.thorough
 def test_accepted_risk_is_open_again_once_it_is_more_serious() -> None:
     world, full = new_world(_record("november")), _found(_november(), "volume-full:csv3")
     _apply(world, accept(replace(full, severity=HealthSeverity.WARNING), ""))
     assert not _found(first_look(world.cluster), full.key).is_accepted
 
 
-@pytest.mark.extended
 def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     both = first_look(Cluster(with_lab_settings(_record("december"), _record("november"))))
     given = first_look(Cluster(_record("december")), since=_record("november").readings.own)
@@ -177,7 +168,6 @@ def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     assert "fuller" in both.since.changes[-1]
 
 
-@pytest.mark.extended
 def test_progress_rises_and_its_exception_cancels() -> None:
     world, shares = new_world(_record("full-hosts")), list[float]()
     check_health(world, shares.append)
@@ -190,8 +180,6 @@ def test_progress_rises_and_its_exception_cancels() -> None:
         check_health(world, cancel)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("21")
 @pytest.mark.parametrize("seed", [1, 3, 13, 15, 21])
 def test_imperfect_cluster_is_checked_and_its_fixes_are_accepted(seed: int, tmp_path: Path) -> None:
     world = new_world(import_inventory(write_readings(seed, tmp_path)[1]).record)
@@ -204,7 +192,6 @@ def test_imperfect_cluster_is_checked_and_its_fixes_are_accepted(seed: int, tmp_
         assert all(run.apply(fork, request, Silent()).accepted for request in finding.fix.requests), finding.key
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("resiliency", [Resiliency.TWO_WAY, Resiliency.THREE_WAY])
 def test_replacing_a_weak_drive_asks_first_if_only_one_copy_is_left(resiliency: Resiliency) -> None:
     world = new_world(_record("november"))

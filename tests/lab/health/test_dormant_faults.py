@@ -88,7 +88,7 @@ def test_every_condition_is_tested() -> None:
     }
 
 
-@pytest.mark.quick_cases("switch-not-external-HV2-change")
+@pytest.mark.slow(but=["switch-not-external-HV2-change"])
 @pytest.mark.parametrize(("kind", "words", "change"), [*CRITICAL, *WARNINGS, *NOTES])
 def test_condition_is_one_finding(kind: str, words: str, change: Change, folder: Path) -> None:
     severity = "info" if (kind, words, change) in NOTES else "warning"
@@ -99,7 +99,7 @@ def test_condition_is_one_finding(kind: str, words: str, change: Change, folder:
     assert words in new[0].title
 
 
-@pytest.mark.quick_cases("a few seconds")
+@pytest.mark.slow(but=["a few seconds"])
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_condition_is_no_finding(name: str, folder: Path) -> None:
     assert new_findings(HARMLESS[name], folder) == []
@@ -120,7 +120,7 @@ def test_lost_paths_name_the_lun_and_show_on_the_storage_card(folder: Path) -> N
     assert "redundant paths" in first_look(cluster_of(sound(), folder)).cards[1].detail
 
 
-@pytest.mark.quick_cases("storage.paths-change0")
+@pytest.mark.slow(but=["storage.paths-change0"])
 @pytest.mark.parametrize(
     ("test", "change"),
     [
@@ -153,7 +153,7 @@ def test_lost_redundancy_ranks_above_settings(lost: Change, folder: Path) -> Non
     assert kinds[1:] == ["mac-duplicate", "clock", "restart-scheduled"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "kind"),
     [
@@ -224,7 +224,7 @@ def test_only_node_that_is_connected_to_a_volume_cannot_fail(folder: Path) -> No
     assert critical == ["volume-not-connected:hv1", "volume-not-connected:hv3"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_faults_survive_writing_and_anonymizing(folder: Path) -> None:
     changes = {kind: change for kind, _, change in (*WARNINGS, *NOTES)}
     cluster = cluster_of(changed(both(*changes.values())), folder)
@@ -265,7 +265,7 @@ def test_every_bad_state_has_a_finding(folder: Path) -> None:
     ) >= len({kind.finding_kind for kind in BadState})
 
 
-@pytest.mark.quick_cases("SAN paths-change")
+@pytest.mark.slow(but=["SAN paths-change"])
 @pytest.mark.parametrize(
     ("words", "change"),
     [

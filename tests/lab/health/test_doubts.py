@@ -70,14 +70,14 @@ CAUSES: dict[str, tuple[str, Callable[[Json], object]]] = {
 }
 
 
-@pytest.mark.quick_cases("witness-inside")
+@pytest.mark.slow(but=["witness-inside"])
 @pytest.mark.parametrize("key", CAUSES)
 def test_cause_is_one_finding(key: str, read: Read) -> None:
     severity, spoil = CAUSES[key]
     assert [(found.key, found.severity) for found in first_look(read(spoil)).findings] == [(key, severity)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_cards_are_unknown_if_a_node_was_not_read(read: Read) -> None:
     cards = check_health(new_world(read(_unread).record())).cards
     assert {card.detail for card in cards if card.key != "storage"} == {"HV3 couldn't be read"}
@@ -85,7 +85,7 @@ def test_cards_are_unknown_if_a_node_was_not_read(read: Read) -> None:
     assert [card.rating for card in cards] == [Rating.UNKNOWN, Rating.UNKNOWN, Rating.WARNING, Rating.UNKNOWN]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pass_through_disk_is_only_doubted_without_a_cluster_disk(read: Read) -> None:
     def with_cluster_disk(content: Json) -> None:
         _pass_through(content)
@@ -107,7 +107,7 @@ def test_verdict_tells_that_the_patch_night_was_not_checked() -> None:
     assert replace(report, not_checked=(PATCH_NIGHT,)).verdict == "C has no findings, but a patch night wasn't checked."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_stopped_vms_are_counted_once_and_memory_is_not_blamed_for_a_switch() -> None:
     cluster = Cluster(import_inventory(SOUND.with_name("unsound.json")).record)
     consequences = {finding.kind: finding.consequence for finding in first_look(cluster).findings}
@@ -119,7 +119,7 @@ def test_stopped_vms_are_counted_once_and_memory_is_not_blamed_for_a_switch() ->
     assert "PROXY" not in sentence
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_witness_that_the_inventory_does_not_mention_is_called_assumed(read: Read, tmp_path: Path) -> None:
     def forget_quorum(content: Json) -> None:
         witness = content.pop("quorum")["QuorumResource"]
@@ -131,7 +131,7 @@ def test_a_witness_that_the_inventory_does_not_mention_is_called_assumed(read: R
     assert "The quorum model isn't specified" in str(import_inventory(tmp_path / "spoiled.json").findings)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["Online", "Failed"])
 def test_a_witness_is_not_called_missing_because_a_property_was_not_read(read: Read, state: str) -> None:
     def kinds(without: str) -> set[str]:
@@ -147,7 +147,7 @@ def test_a_witness_is_not_called_missing_because_a_property_was_not_read(read: R
         assert kinds(without=name) <= fully_read, name
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: Read) -> None:
     def fail_witness_of_two_nodes(content: Json) -> None:
         content["quorum"]["State"] = "Failed"
@@ -170,7 +170,7 @@ def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: 
     assert fixes() == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> None:
     def enlarge(content: Json) -> None:
         vm = content["vms"][SQL1]
@@ -183,7 +183,7 @@ def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> Non
     assert titles == ["SQL1 fits on no other node"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_read", [True, False])
 def test_fix_only_promises_a_restart_if_all_vms_were_read(is_read: bool, read: Read) -> None:
     def spoil(content: Json) -> None:

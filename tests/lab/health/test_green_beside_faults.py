@@ -26,7 +26,7 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.answers.every_place import disagreements
 from tests.harness.inventories.read_in_full import Json, disk_entry, full_inventory, imported, vm_in
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 SAMPLE = Path(__file__).parents[3] / "resources" / "samples" / "inherited-october.json"
 

@@ -188,7 +188,7 @@ def refusal_on_oak(cluster: Cluster) -> RefusalCode | None:
     return refusal and refusal.code
 
 
-@pytest.mark.quick_cases("configuration")
+@pytest.mark.slow(but=["configuration"])
 @pytest.mark.parametrize("tie", TIES)
 def test_tie_keeps_the_vm_on_its_node_in_every_answer(tie: str, tmp_path: Path) -> None:
     code, kind, changes = TIES[tie]

@@ -30,7 +30,7 @@ def start_of(cluster: Any, name: str) -> StartVm:
     return StartVm(next(vm.id for vm in cluster.vms.values() if vm.name == name))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_start_leads_with_its_missing_parent_and_has_no_echo() -> None:
     rowan = Rowan()
     gone = "C:\\ClusterStorage\\Volume3\\gone.vhdx"

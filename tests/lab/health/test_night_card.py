@@ -10,7 +10,7 @@ from hvgui.lab.health.check import check_health
 from hvgui.lab.maintenance.patch_night import patch_night
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_long_blackout_is_amber_in_a_night_although_connections_survive():
     tried = patch_night(Lab.sample("small-business").world, lambda nodes_done: None)
     blackouts = {vm.vm: vm.longest_blackout_seconds for vm in tried.night.vms}
@@ -24,7 +24,7 @@ def _shown_card(lab):
     return next(card for card in check_health(lab.world).cards if card.key == "patch-night")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_night_that_only_costs_redundancy_is_green():
     lab = Lab.new(nodes=2, vms=2)
     for vm in list(lab.vms):
@@ -34,7 +34,7 @@ def test_night_that_only_costs_redundancy_is_green():
     assert ". " in card.detail, "its second line tells what is lost"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_card_is_not_green_on_assumed_values(monkeypatch):
     monkeypatch.setattr("hvgui.lab.health.cards.rests_on_stand_in", lambda *_: True)
     lab = Lab.new(nodes=4, vms=2)

@@ -76,7 +76,7 @@ def assert_three_agree(cluster: Cluster, code: str) -> None:
     assert (code, statement.sentence, VERDICTS[statement.rating]) in of_validate
 
 
-@pytest.mark.quick_cases("cut link", "paused node")
+@pytest.mark.slow(but=["cut link", "paused node"])
 @pytest.mark.parametrize("name", FACTS)
 def test_simulated_fact_has_one_wording_and_one_rating(name: str) -> None:
     code, faulty_record = FACTS[name]
@@ -89,7 +89,7 @@ def test_failing_drive_has_one_wording_and_one_rating() -> None:
     assert_three_agree(AILMENTS["drive-failing"].clusters()[1], "drive-failing")
 
 
-@pytest.mark.quick_cases("clock")
+@pytest.mark.slow(but=["clock"])
 @pytest.mark.parametrize(
     "kind",
     [
@@ -105,8 +105,7 @@ def test_validate_shows_the_finding_of_health(kind: str) -> None:
     assert (finding.sentence, VERDICTS[finding.severity.rating]) in shown
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("network.configuration")
+@pytest.mark.slow
 @pytest.mark.parametrize("test", KEYS_OF_CAUSES)
 def test_health_shows_the_words_of_validate(test: str) -> None:
     for fault in FAULTS[test]:
@@ -128,20 +127,20 @@ def assert_rated_alike(cluster: Cluster) -> None:
         assert [title for title in first.keys() & second.keys() if first[title] is not second[title]] == []
 
 
-@pytest.mark.quick_cases("cluster.integration")
+@pytest.mark.slow(but=["cluster.integration"])
 @pytest.mark.parametrize("test", FAULTS)
 def test_each_fault_of_validate_has_one_rating(test: str) -> None:
     for fault in FAULTS[test]:
         assert_rated_alike(Cluster(fault.change(healthy_record())))
 
 
-@pytest.mark.quick_cases("drive-failing")
+@pytest.mark.slow(but=["drive-failing"])
 @pytest.mark.parametrize("kind", AILMENTS)
 def test_each_finding_of_health_has_one_rating(kind: str) -> None:
     assert_rated_alike(AILMENTS[kind].clusters()[1])
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("minutes", [0, 20, 24 * 60])
 def test_failed_drive_has_one_wording_and_one_rating(minutes: int) -> None:
     lab = Lab.sample("hyperconverged")

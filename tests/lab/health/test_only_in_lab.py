@@ -20,6 +20,8 @@ from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from tests.harness.inventories.measured_inventories import inventory, vm
 
+pytestmark = pytest.mark.slow
+
 NIGHT = "patch-night:interrupts"
 WITNESS = {"QuorumType": "Majority", "QuorumResource": "File Share Witness", "SharePath": "\\\\NAS\\w"}
 
@@ -51,7 +53,6 @@ def _gone(lab: Lab) -> list[str]:
     return [finding.key for finding in lab.health().only_in_lab]
 
 
-@pytest.mark.thorough
 def test_command_and_report_tell_the_fix_of_a_saved_lab(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     lab, key = _fixed(tmp_path)
     lab.save(tmp_path / "fixed.hvlab")
@@ -66,7 +67,6 @@ def test_command_and_report_tell_the_fix_of_a_saved_lab(tmp_path: Path, capsys: 
         assert answer["verdict"] in text and answer["only_in_lab"][0]["title"] in text
 
 
-@pytest.mark.thorough
 def test_first_look_tells_it_and_an_accepted_risk_does_not_count(tmp_path: Path) -> None:
     lab, key = _fixed(tmp_path)
     assert [finding.key for finding in first_look(lab.world.cluster).only_in_lab] == [key]
@@ -74,7 +74,6 @@ def test_first_look_tells_it_and_an_accepted_risk_does_not_count(tmp_path: Path)
     assert _gone(lab) == [] and not lab.health().is_critical
 
 
-@pytest.mark.thorough
 def test_later_reading_says_whether_the_real_cluster_still_has_a_finding(tmp_path: Path) -> None:
     lab, key = _fixed(tmp_path)
     unchanged = lab.fork()
@@ -86,7 +85,6 @@ def test_later_reading_says_whether_the_real_cluster_still_has_a_finding(tmp_pat
     assert (key, True) in [(real.key, real.is_later) for real in sound.health().only_in_lab]
 
 
-@pytest.mark.thorough
 def test_value_that_is_entered_for_an_unread_one_is_no_fix(tmp_path: Path) -> None:
     lab = Lab.inventory(_file(tmp_path, priority=2000, MemoryStartup=None, MemoryAssigned=None))
     unread = [finding.key for finding in lab.health().findings if finding.key.startswith("not-read")]
@@ -95,7 +93,6 @@ def test_value_that_is_entered_for_an_unread_one_is_no_fix(tmp_path: Path) -> No
     assert _gone(lab) == []
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("as_read", [ClusterAsRead(), ClusterAsRead(b"damaged")])
 def test_stored_findings_stand_in_for_the_cluster_as_it_was_read(as_read: ClusterAsRead, tmp_path: Path) -> None:
     lab, key = _fixed(tmp_path)
@@ -103,7 +100,6 @@ def test_stored_findings_stand_in_for_the_cluster_as_it_was_read(as_read: Cluste
     assert _gone(lab) == [finding.key for finding in first_look(lab.world.cluster).only_in_lab] == [key]
 
 
-@pytest.mark.thorough
 def test_open_lab_tells_a_finding_of_the_complete_check_until_undo(tmp_path: Path) -> None:
     record = import_inventory(_file(tmp_path, priority=2000)).record
     # Its clients notice even a short blackout, which only a simulated patch night shows.
@@ -122,7 +118,6 @@ def test_open_lab_tells_a_finding_of_the_complete_check_until_undo(tmp_path: Pat
         session.close()
 
 
-@pytest.mark.extended
 def test_caveat_names_a_single_finding(tmp_path: Path) -> None:
     lab, _ = _fixed(tmp_path)
     assert lab_caveat(lab.world.cluster).endswith(f"not in the real cluster: {lab.health().only_in_lab[0].title}.")

@@ -82,8 +82,7 @@ def known_faults(tmp_path_factory: pytest.TempPathFactory) -> set[str]:
     return _keys_of_faults(_sound_of_2019(), tmp_path_factory.mktemp("whole"))
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("Get-ClusterNetwork")
+@pytest.mark.slow
 @pytest.mark.parametrize("cut", CUTS)
 def test_less_knowledge_makes_up_no_fault(cut: str, known_faults: set[str], tmp_path: Path) -> None:
     assert _keys_of_faults(CUTS[cut], tmp_path) <= known_faults

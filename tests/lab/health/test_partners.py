@@ -20,7 +20,7 @@ def _lab(*controllers: str, more: str = _KNOWN):
     return lab_of(nodes_of("ABC") + "".join(vms) + static_vm("WEB", "C", 4))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("names", "more"), [(("ONE", "TWO"), _KNOWN), (("DC01", "DC02"), "")])
 def test_health_warns_once_the_last_controller_is_off(names, more) -> None:
     lab = _lab(*names, more=more)
@@ -50,7 +50,7 @@ def test_stopping_the_only_controller_warns_once(more: str, sentence: str) -> No
     assert not [remark for remark in brief.remarks if "controller" in remark.text]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_controller_beside_the_cluster_covers_for_those_in_it() -> None:
     lab = Lab.sample("article-lab")
     lab.ask("rename-vm", vm="FS01", name="DC02")

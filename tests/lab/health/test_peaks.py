@@ -74,7 +74,7 @@ def test_health_reports_at_night_what_a_job_has_warned_of(make_lab, request_name
     assert (finding.title, finding.vms_affected) == (title, len(warning.vms))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("profile", "pausing"), [("2012 R2", "LOG and APP"), ("2022", "LOG")])
 def test_health_and_the_job_name_the_same_vms_on_a_filling_volume(profile: str, pausing: str) -> None:
     lab = lab_of(nodes_of("AB", 64, profile) + writing_vm("LOG", "A", 1) + writing_vm("APP", "B", 0))

@@ -222,13 +222,13 @@ HARMLESS: dict[str, list[Change]] = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("expected", CHANGES_BY_FINDING)
 def test_condition_is_one_finding(expected: str, folder: Path, usual_keys: set[str]) -> None:
     assert told(cluster_of(changed(*CHANGES_BY_FINDING[expected]), folder), usual_keys) == expected
 
 
-@pytest.mark.quick_cases("one missed cycle")
+@pytest.mark.slow(but=["one missed cycle"])
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_condition_is_no_finding(name: str, folder: Path, usual_keys: set[str]) -> None:
     assert told(cluster_of(changed(*HARMLESS[name]), folder), usual_keys) == ""

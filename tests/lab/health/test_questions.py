@@ -45,9 +45,9 @@ def test_finding_without_a_check_is_an_error(monkeypatch: pytest.MonkeyPatch) ->
     assert (errors, finding.questions) == (["new:a"], QUESTIONS_OF_CLUSTER)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    "names", [list(OBSTACLES), pytest.param(sorted(BAD_VALUES.keys() - OBSTACLES.keys()), marks=pytest.mark.thorough)]
+    "names", [list(OBSTACLES), pytest.param(sorted(BAD_VALUES.keys() - OBSTACLES.keys()), marks=pytest.mark.slow)]
 )
 def test_verdict_and_findings_agree(names: list[str]) -> None:
     wrong = []
@@ -72,7 +72,7 @@ def names_its_findings(evidence: HealthEvidence, findings: list[HealthFinding]) 
     return bool(reasons) and all(reason.code is ReasonCode.KNOWN_FAULT and reason.name in titles for reason in reasons)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_doubt_of_a_missing_iso_ends_with_its_fix(tmp_path: Path) -> None:
     lab = lab_of(spoiled("a missing ISO"), tmp_path)
     health = lab.health()
@@ -131,7 +131,7 @@ def test_running_storage_job_is_in_health_and_in_the_plan() -> None:
     assert kind in [finding.subject for finding in real_night_findings(cluster, list(cluster.nodes))]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unread_memory_stays_unknown_until_it_is_entered(tmp_path: Path) -> None:
     inventory = spoiled()
     inventory["vms"][0].update(MemoryStartup=None, MemoryAssigned=None, Memory=None)

@@ -89,7 +89,7 @@ def test_only_a_fault_that_is_never_critical_has_no_test() -> None:
             assert severity_of_fault(cluster, fault) is not HealthSeverity.CRITICAL, kind
 
 
-@pytest.mark.quick_cases("a missing parent", "vms.ReplicationState Error")
+@pytest.mark.slow(but=["a missing parent", "vms.ReplicationState Error"])
 @pytest.mark.parametrize("name", BAD_VALUES)
 def test_critical_finding_is_no_success_in_validate(name: str) -> None:
     assert passed_criticals(imported(spoiled(name, has_pool=Case(name).has_pool))) == []
@@ -120,8 +120,7 @@ def milder(before: dict[str, HealthSeverity], after: dict[str, HealthSeverity]) 
     return [key for key in before if key in after and before[key].is_worse_than(after[key])]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("a virtual SAN on one node")
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BAD_VALUES)
 def test_further_bad_state_makes_no_finding_milder(name: str) -> None:
     has_pool = Case(name).has_pool
@@ -143,7 +142,7 @@ def states_of_storage(section: str) -> Iterator[tuple[str, list[str]]]:
     return product(health, lists)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("section", "path"), [("storagePool", "storagePool"), ("virtualDisks", "virtualDisks.0")])
 def test_several_states_of_storage_are_as_bad_as_the_worst(section: str, path: str) -> None:
     def is_critical(health: str, operations: list[str]) -> bool:
@@ -189,7 +188,7 @@ def traces(cluster: Cluster, kind: str) -> list[object]:
     return [*(finding for finding in findings(cluster) if finding.kind == kind), *doubts]
 
 
-@pytest.mark.quick_cases("node-avoided", "volume-paused")
+@pytest.mark.slow(but=["node-avoided", "volume-paused"])
 @pytest.mark.parametrize("state", BadState, ids=lambda state: state.finding_kind)
 def test_finding_goes_with_its_objects(state: BadState) -> None:
     kind = state.finding_kind
@@ -205,7 +204,7 @@ def test_finding_goes_with_its_objects(state: BadState) -> None:
             assert traces(cluster, kind) == [], object_kind
 
 
-@pytest.mark.quick_cases("BadState.SWITCH_UNKNOWN-without0")
+@pytest.mark.slow(but=["BadState.SWITCH_UNKNOWN-without0"])
 @pytest.mark.parametrize(
     ("state", "without"),
     [

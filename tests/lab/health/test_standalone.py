@@ -90,7 +90,7 @@ def test_no_fault_of_a_host_is_worded_for_a_cluster() -> None:
             assert not CLUSTER_WORDS.search(own or usual), rule.state
 
 
-@pytest.mark.quick_cases("vms.DvdDrives 0 of a host", "hosts.Drives.FreeSpace 0 of a host")
+@pytest.mark.slow(but=["vms.DvdDrives 0 of a host", "hosts.Drives.FreeSpace 0 of a host"])
 @pytest.mark.parametrize("fact", all_facts(is_host=True), ids=str)
 def test_card_that_a_bad_value_changes_is_not_good_without_the_fact(fact: Fact) -> None:
     endangered = set()

@@ -40,7 +40,7 @@ def test_misconfiguration_is_one_finding_with_its_stored_key(wrong: Misconfigura
     assert [(thing.kind, thing.id) for thing in finding.objects] == [("node", LAST)]
 
 
-@pytest.mark.quick_cases("cluster.groups")
+@pytest.mark.slow(but=["cluster.groups"])
 @pytest.mark.parametrize("test", sorted(set(FAULTS) - {"cluster.spare-memory"}))
 def test_every_trouble_has_a_code_and_reaches_health(test: str, usual_keys: set[str]) -> None:
     for fault in FAULTS[test]:

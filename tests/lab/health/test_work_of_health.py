@@ -18,6 +18,8 @@ from tests.harness.inventories.collected_inventories import GIB, Json
 from tests.harness.inventories.dormant_faults import KESSEL, setting, sound
 from tests.harness.inventories.fault_product import imported
 
+pytestmark = pytest.mark.slow
+
 FEW_VMS = 42
 TIMES = 4
 _LISTS_OF_NODES = (Cluster.vms_on.__code__, Cluster.tasks_on.__code__, Cluster.vms_on_volume.__code__)
@@ -159,7 +161,6 @@ def work_of_health(count: int, ailment: Ailment, tighten: Callable[[Cluster], No
     return work_by_function(import_and_check)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("ailment", "tighten"),
     [

@@ -20,7 +20,7 @@ from tests.harness.inventories.broken_chains import BROKEN_CHAINS, BROKEN_TREES,
 from tests.harness.inventories.collected_inventories import cluster_of
 
 
-@pytest.mark.quick_cases("based on none", "middle is missing")
+@pytest.mark.slow(but=["based on none", "middle is missing"])
 @pytest.mark.parametrize("flaw", ["", *BROKEN_TREES])
 def test_broken_tree_is_unknown_and_deleting_a_checkpoint_says_so(tmp_path: Path, flaw: str) -> None:
     cluster = cluster_of(inventory_with(flaw), tmp_path)
@@ -43,7 +43,7 @@ def requests_on_files(lab: Lab, vm: VirtualMachine) -> list[Request]:
     return requests
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("flaw", BROKEN_CHAINS)
 def test_each_request_on_the_files_ends_and_leaves_a_lab_that_opens(tmp_path: Path, flaw: str) -> None:
     path = tmp_path / "inventory.json"

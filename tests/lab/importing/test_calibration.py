@@ -44,7 +44,7 @@ def events(seconds_of, count: int = 30, scatter: float = 0.0) -> list:
     ]
 
 
-@pytest.mark.quick_cases("12.0-0.15-TCPIP")
+@pytest.mark.slow(but=["12.0-0.15-TCPIP"])
 @pytest.mark.parametrize("transport", ["TCPIP", "Compression", "SMB"])
 @pytest.mark.parametrize(("fixed", "gib_per_second"), [(12.0, 0.15), (5.0, 0.4), (2.0, 0.7)])
 def test_engine_takes_as_long_as_the_real_cluster_did(transport, fixed, gib_per_second, tmp_path) -> None:
@@ -61,7 +61,7 @@ def test_engine_takes_as_long_as_the_real_cluster_did(transport, fixed, gib_per_
     assert origin_of(record, Input.MIGRATION_SPEED, record.profile).source is Source.MEASURED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("logged_blackout", "has_quieter_guests"), [("0.6", True), ("4.5", False), (None, False)])
 def test_only_logged_blackouts_decide_between_fits_with_equal_durations(logged_blackout, has_quieter_guests, tmp_path):
     harbor = json.loads(inventory_file("harbor", tmp_path).read_text(encoding="utf-8"))
@@ -73,7 +73,7 @@ def test_only_logged_blackouts_decide_between_fits_with_equal_durations(logged_b
     assert (past.write_factor < 1.0) == has_quieter_guests
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_stated_accuracy_is_as_wide_as_the_scatter(tmp_path) -> None:
     logged = events(lambda number: 5 + 2 * SIZES[number], count=200, scatter=0.3)
     past = imported(inventory(*VMS, migrationEvents=logged), tmp_path).record.past_migrations
@@ -84,7 +84,7 @@ def test_stated_accuracy_is_as_wide_as_the_scatter(tmp_path) -> None:
     assert 0.9 <= sum(within) / len(within) < 0.93
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_forecast_of_a_migration_does_not_depend_on_its_own_time(tmp_path) -> None:
     def forecasts(factor: float) -> list[float]:
         logged = [
@@ -102,7 +102,7 @@ def test_forecast_of_a_migration_does_not_depend_on_its_own_time(tmp_path) -> No
     assert usual[1] < slow[1]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nine_migrations_do_not_calibrate(tmp_path) -> None:
     plain = imported(inventory(*VMS), tmp_path).record
     record = imported(inventory(*VMS, migrationEvents=events(lambda _: 500, count=9)), tmp_path).record
@@ -131,7 +131,7 @@ def test_events_are_paired_by_vm_and_each_migration_counts_once(tmp_path) -> Non
     assert (found[0].source, found[0].target, found[0].began) == (0, 1, "2026-10-16T10:00:00+01:00")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_migrations_that_shared_their_link_do_not_make_a_single_one_slow(tmp_path) -> None:
     plain = imported(inventory(*VMS, vm(6, vcpus=4, gib=64, CPUUsage=0), transport="SMB"), tmp_path).record
     alone = simulated_seconds(plain, 5)
@@ -153,14 +153,14 @@ def test_migrations_that_shared_their_link_do_not_make_a_single_one_slow(tmp_pat
     assert simulated_seconds(record, 5) == pytest.approx(alone, rel=0.1)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_cluster_that_is_faster_than_its_network_allows_gets_a_warning(tmp_path) -> None:
     result = imported(inventory(*VMS, migrationEvents=events(lambda number: 1 + SIZES[number] / 50)), tmp_path)
     assert result.record.past_migrations.within_share > 1
     assert result.findings[0].where == "migrations"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_blackouts_are_as_long_as_the_real_ones(tmp_path) -> None:
     def blackout_seconds(**sections) -> float:
         lab = Lab(imported(inventory(*VMS, **sections), tmp_path).record)
@@ -172,7 +172,7 @@ def test_blackouts_are_as_long_as_the_real_ones(tmp_path) -> None:
     assert blackout_seconds(migrationEvents=events(lambda number: 5 + SIZES[number])) == pytest.approx(0.5, abs=0.1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_of_unread_size_does_not_bend_the_fit(tmp_path) -> None:
     logged = events(lambda number: 5.0 + SIZES[number] / 0.4)
     unread = {key: value for key, value in VMS[-1].items() if not key.startswith("Memory")}

@@ -9,6 +9,8 @@ from hvgui import Lab
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 
+pytestmark = pytest.mark.slow
+
 _ROUNDING_BYTES = GIB // 10
 
 
@@ -19,7 +21,6 @@ def _room_bytes(lab: Lab) -> list[int]:
     return [*cluster.free_bytes().values(), *space_bytes]
 
 
-@pytest.mark.extended
 def test_guests_keep_their_memory_although_the_clock_shows_midnight(tmp_path: Path) -> None:
     save_inherited_inventories(tmp_path)
     lab = Lab.load(tmp_path / "inherited-october.json")
@@ -30,7 +31,6 @@ def test_guests_keep_their_memory_although_the_clock_shows_midnight(tmp_path: Pa
     assert _room_bytes(lab) == pytest.approx(read_bytes, abs=_ROUNDING_BYTES)
 
 
-@pytest.mark.thorough
 def test_guests_keep_their_memory_until_the_hour_of_the_reading_is_over() -> None:
     lab = Lab.sample("inherited-cluster")  # It was read at 10:35, and its terminal servers need half as much by night.
     read_bytes = _room_bytes(lab)
@@ -42,7 +42,6 @@ def test_guests_keep_their_memory_until_the_hour_of_the_reading_is_over() -> Non
     assert _room_bytes(lab)[0] > read_bytes[0] + 10 * GIB
 
 
-@pytest.mark.extended
 def test_guest_keeps_memory_that_its_demand_does_not_explain(tmp_path: Path) -> None:
     save_inherited_inventories(tmp_path)
     file = tmp_path / "inherited-october.json"

@@ -22,7 +22,7 @@ from hvgui.lab.scenarios.scenario import read_scenario
 from hvgui.shipped import shipped_file
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_shipped_files_are_those_of_the_script_and_small() -> None:
     shipped = {path.name: path.read_text(encoding="utf-8") for path in inherited_inventories()}
     written = write_inherited_cluster.files()
@@ -32,7 +32,7 @@ def test_shipped_files_are_those_of_the_script_and_small() -> None:
         assert shipped_file(f"samples/{name}").read_text(encoding="utf-8") == written[name]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_sample_is_the_newer_reading_with_the_older_one_calibrated_and_with_findings() -> None:
     loaded = load_sample("Inherited cluster")
     record = loaded.record
@@ -48,7 +48,7 @@ def test_sample_is_the_newer_reading_with_the_older_one_calibrated_and_with_find
     assert any("Predictive Failure" in finding.sentence for finding in loaded.findings)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_its_problems_are_found() -> None:
     said = " ".join(finding.title for finding in first_look(Cluster(load_sample("inherited-cluster").record)).findings)
     problems = ("Files is", "checkpoint", "ERP-DB", "Predictive", "ISO", "no witness", "lacks the update")

@@ -57,7 +57,7 @@ def imported(days):
     return import_inventory(days[0])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_recorded_week_becomes_the_load_curves_and_finds_oversized_vms(days, imported):
     cluster = Cluster(imported.record)
     vm = next(vm for vm in cluster.vms.values() if vm.guid == days[1].vms[0].id)
@@ -115,7 +115,7 @@ def test_measured_migrations_calibrate_and_logged_ones_count_once(days, imported
     assert [each.seconds for each in merged] == [21.0] + [20.0] * (len(past.migrations) - 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_the_newest_measured_migrations_calibrate(days, imported, monkeypatch):
     monkeypatch.setattr("hvgui.lab.importing.recorded.MAX_MEASURED_MIGRATIONS", 12)
     newest = import_inventory(days[0]).record.past_migrations.migrations
@@ -127,7 +127,7 @@ def test_command_for_labs_says_that_a_recording_is_none(days, capsys):
     assert "office.hvrec is a recording, not a lab" in capsys.readouterr().err
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_last_moment_has_its_states_and_a_silent_node_makes_the_verdict_unknown(tmp_path, capsys):
     path, cluster = tmp_path / "office.hvrec", MadeUpReadings()
     record(path, cluster, 10_000)
@@ -143,7 +143,7 @@ def test_last_moment_has_its_states_and_a_silent_node_makes_the_verdict_unknown(
     assert json.loads(capsys.readouterr().out)["cards"][0]["rating"] == "unknown"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_commands_say_that_a_practice_recording_is_simulated_and_that_it_is_damaged(tmp_path, capsys, monkeypatch):
     monkeypatch.setattr("hvgui.lab.capacity.options.MAX_VMS_OF_NIGHT", 0)
     path, cluster = tmp_path / "practice.hvrec", MadeUpReadings()

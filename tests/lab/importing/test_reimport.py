@@ -60,7 +60,7 @@ def _with_own_settings(record: ClusterRecord) -> ClusterRecord:
     return replace(record, vms=(replace(record.vms[0], **OWN), *record.vms[1:]))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_fix_of_health_is_carried_into_a_new_reading() -> None:
     read = import_inventory(NOVEMBER).record
     world = new_world(read)
@@ -69,7 +69,7 @@ def test_no_fix_of_health_is_carried_into_a_new_reading() -> None:
     assert changes_between(read, with_lab_settings(read, world.cluster.record()), every_field=True) == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_request_hides_a_finding_of_the_next_reading(tmp_path: Path) -> None:
     pair = _pair("DC1", "DC2", group={"Priority": 0})
     read = imported(pair, tmp_path).record
@@ -116,7 +116,7 @@ def test_settings_that_were_read_win_even_if_they_are_the_defaults(tmp_path: Pat
     assert with_lab_settings(read, _with_own_settings(read)).vms == read.vms
 
 
-@pytest.mark.quick_cases("Old-New-New")
+@pytest.mark.slow(but=["Old-New-New"])
 @pytest.mark.parametrize(
     ("in_lab", "read_later", "expected"),
     [("Old", "New", "New"), ("Old", "", ""), ("Old\nMine", "New", "New\nMine"), ("Mine", "Old", "Old\nMine")],

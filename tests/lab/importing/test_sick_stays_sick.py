@@ -21,6 +21,8 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.inventories.read_in_full import Json, disk_entry, full_inventory, imported, vm_in
 
+pytestmark = pytest.mark.slow
+
 SECOND_VOLUME = r"C:\ClusterStorage\Volume2"
 Ailment = Callable[[Json], None]
 
@@ -112,7 +114,6 @@ def do_something_unrelated(lab: Lab, dice: Random) -> None:
         dice.choice(requests)()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(18))
 def test_an_hour_of_unrelated_requests_mends_nothing(seed: int, tmp_path: Path) -> None:
     dice = Random(seed)
@@ -133,7 +134,6 @@ def test_an_hour_of_unrelated_requests_mends_nothing(seed: int, tmp_path: Path) 
     assert "vm-short-of-memory" in keys
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("cause", [None, full, offline])
 @pytest.mark.parametrize("state", [paused, critical, failed])
 def test_health_has_every_finding_after_an_hour(state: Ailment, cause: Ailment | None, tmp_path: Path) -> None:
@@ -143,7 +143,6 @@ def test_health_has_every_finding_after_an_hour(state: Ailment, cause: Ailment |
     assert list(lab.health().only_in_lab) == []
 
 
-@pytest.mark.thorough
 def test_vm_on_a_full_volume_runs_once_it_is_extended(tmp_path: Path) -> None:
     lab = sick(tmp_path, paused, full)
     with pytest.raises(RefusedError, match="Volume2 has no room"):
@@ -158,7 +157,6 @@ def test_vm_on_a_full_volume_runs_once_it_is_extended(tmp_path: Path) -> None:
     assert (lab.vms["WEB"].is_running, codes(lab)) == (True, [])
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("state", "requests"),
     [(paused, ["resume"]), (paused, ["turn-off", "start"]), (critical, ["start"]), (failed, ["start"])],
@@ -174,14 +172,12 @@ def test_unknown_cause_is_said_and_trying_again_warns(state: Ailment, requests: 
     assert (lab.vms["WEB"].is_running, lab.vms["WEB"].read_fault) == (True, None)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("states", [(paused,), (critical,), (failed, critical)])
 def test_critical_state_without_a_cause_promises_no_failover(states: tuple[Ailment, ...], tmp_path: Path) -> None:
     verdicts = FailureVerdicts(sick(tmp_path, *states).world.cluster).of_each_node
     assert {verdict.value for verdict in verdicts} == {VerdictValue.UNKNOWN}
 
 
-@pytest.mark.thorough
 def test_volume_and_link_warn_that_they_failed_and_their_vm_comes_back(tmp_path: Path) -> None:
     lab = sick(tmp_path, paused, offline, cut)
     lab.restore_link("YEW", "Net1")
@@ -192,7 +188,6 @@ def test_volume_and_link_warn_that_they_failed_and_their_vm_comes_back(tmp_path:
     assert lab.vms["WEB"].is_running
 
 
-@pytest.mark.thorough
 def test_starving_guest_is_a_warning_until_it_starts_with_enough(tmp_path: Path) -> None:
     lab = sick(tmp_path, starving)
 
@@ -205,7 +200,6 @@ def test_starving_guest_is_a_warning_until_it_starts_with_enough(tmp_path: Path)
     assert severities() == []
 
 
-@pytest.mark.thorough
 def test_vm_that_a_poll_finds_paused_stays_so_in_forecasts(tmp_path: Path) -> None:
     record = sick(tmp_path).world.cluster.record()
     vms = tuple(replace(vm, state=VmState.PAUSED_CRITICAL) if vm.name == "WEB" else vm for vm in record.vms)
@@ -214,7 +208,6 @@ def test_vm_that_a_poll_finds_paused_stays_so_in_forecasts(tmp_path: Path) -> No
     assert (web.read_fault, web.waits_to_be_resumed) == (ReadFault.CRITICAL, True)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("is_read", [True, False])
 def test_finding_is_only_gone_in_a_later_reading_that_could_have_seen_it(is_read: bool, tmp_path: Path) -> None:
     lab = sick(tmp_path, starving)

@@ -130,7 +130,7 @@ def state_of(cluster: Cluster, name: str, key: str) -> ConditionState:
     return next(row.state for row in rows_of(cluster, name) if row.condition.key == key)
 
 
-@pytest.mark.quick_cases("checkpoint", "crash", "any text")
+@pytest.mark.slow(but=["checkpoint", "crash", "any text"])
 @pytest.mark.parametrize("name", ERRORS)
 def test_error_reaches_the_jobs_on_what_it_names(name: str, tmp_path: Path) -> None:
     write, warning, quoting = ERRORS[name]
@@ -144,7 +144,7 @@ def test_error_reaches_the_jobs_on_what_it_names(name: str, tmp_path: Path) -> N
     assert (stars[TARGET] < 1) is (name in ("crash", "lone crash", "volume"))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["checkpoint", "migration", "crash", "volume"])
 @pytest.mark.parametrize("later_seconds", [-2_000, 2_000])
 def test_error_warns_until_such_a_job_has_succeeded(name: str, later_seconds: int, tmp_path: Path) -> None:
@@ -160,7 +160,7 @@ def test_error_warns_until_such_a_job_has_succeeded(name: str, later_seconds: in
     assert not quoting_jobs(cluster)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_errors_of_more_than_a_week_ago_reach_no_job(tmp_path: Path) -> None:
     inventory = inventory_with(*((write, -DAY - 5_000 * row) for row, (write, *_) in enumerate(ERRORS.values())))
     cluster = lab_of(inventory, tmp_path).world.cluster
@@ -185,7 +185,7 @@ def test_failed_migration_gives_its_code(write: Write, words: str, tmp_path: Pat
     assert words in str(problem)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10))
 def test_worse_logs_never_give_a_better_answer(seed: int, tmp_path: Path) -> None:
     chance = Random(seed)

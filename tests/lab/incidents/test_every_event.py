@@ -22,7 +22,7 @@ from tests.harness.answers.jumbled_logs import RECORD, fitting_fields, jumbled_e
 from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
 from tests.harness.inventories.written_inventory import write_inventory
 
-SEEDS = [range(8), pytest.param(range(8, 400), marks=pytest.mark.thorough)]
+SEEDS = [range(8), pytest.param(range(8, 400), marks=pytest.mark.slow)]
 
 
 def read_events(excerpts: list[LogExcerpt]) -> Counter[tuple]:
@@ -76,7 +76,7 @@ def test_errors_after_any_moment_are_still_shown_when_the_earlier_time_is_left_o
         assert later <= cited | set(unplaced), seed
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(25))
 def test_text_report_and_json_of_an_inventory_have_every_error(
     seed: int, tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -192,7 +192,7 @@ def test_account_cut_at_a_moment_is_the_account_of_that_moment(lab: Lab) -> None
     assert as_of(lab.what_happened(), 290 * NANOSECONDS).incidents == (then,)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_rolling_maintenance_is_one_incident_and_no_outage(lab: Lab) -> None:
     lab.ask("patch-nodes")
     lab.run_until_idle()
@@ -201,7 +201,7 @@ def test_rolling_maintenance_is_one_incident_and_no_outage(lab: Lab) -> None:
     assert all([span.state.value for span in part.spans] == ["moving", "down"] for part in night.parts)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("platform", ["2008 R2", "2012 R2", "2022"])
 @pytest.mark.parametrize("seed", range(3))
 def test_random_failures_leave_exactly_the_failed_vms_waiting(platform: str, seed: int) -> None:

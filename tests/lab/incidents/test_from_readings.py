@@ -75,7 +75,7 @@ def edited(recording, folder, *statements):
     return recorded_incidents(copy).happened
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_one_account_grows_from_unmonitored_to_the_cause(logged_night):
     night = logged_night
     night.simulated.apply(CrashNode(VICTIM))
@@ -97,7 +97,7 @@ def test_one_account_grows_from_unmonitored_to_the_cause(logged_night):
     assert recorded_incidents(night.path).happened.outages == (outage,)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_opened_recording_tells_what_was_told_live(crash):
     opened = FollowedSession(None, crash.path)
     opened.work()
@@ -124,7 +124,7 @@ def test_thinned_recording_of_version_1_is_told_from_its_events(crash, tmp_path)
     assert {vm.name: vm.down_seconds for vm in outage.vms} == pytest.approx(expected, abs=READING_SECONDS)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_anonymized_recording_has_the_same_times(crash, tmp_path):
     anonymize_recording(crash.path, tmp_path / "shared.hvrec")
     (outage,) = recorded_incidents(tmp_path / "shared.hvrec").happened.outages
@@ -132,14 +132,14 @@ def test_anonymized_recording_has_the_same_times(crash, tmp_path):
     assert not any(name in repr(outage) for name in (crash.victim, *crash.victim_vms))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_recording_of_0_5_has_its_gap_drain_and_outage():
     happened = recorded_incidents(OF_VERSION_1 / "1-two-visits.hvrec").happened
     assert {told.kind for told in happened.incidents} >= {IncidentKind.GAP, IncidentKind.DRAIN}
     assert [outage.nodes for outage in happened.outages] == [("HV03",)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restart_of_a_drained_node_is_no_outage(night):
     night.simulated.apply(DrainNode(VICTIM))
     night.read(200)
@@ -150,7 +150,7 @@ def test_restart_of_a_drained_node_is_no_outage(night):
     assert (restart.kind, restart.vms) == (IncidentKind.MAINTENANCE, ())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_that_was_turned_off_just_before_a_crash_isnt_part_of_it(night):
     off, *others = night.victim_vms
     night.simulated.apply(TurnOffVm(next(vm.id for vm in night.simulated.world.cluster.vms.values() if vm.name == off)))
@@ -160,7 +160,7 @@ def test_vm_that_was_turned_off_just_before_a_crash_isnt_part_of_it(night):
     assert [vm.name for vm in night.outage.vms] == others
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("has_logs", "words"), [(False, "was stopped"), (True, "was turned off")])
 def test_vm_that_somebody_turned_off_is_one_change_also_in_the_recording(tmp_path, has_logs, words):
     night = FollowedNight(tmp_path / "night.hvrec", has_logs=has_logs)
@@ -175,7 +175,7 @@ def test_vm_that_somebody_turned_off_is_one_change_also_in_the_recording(tmp_pat
         assert [event.number for event in happened.events] == [18502] * has_logs
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_no_logged_error_is_lost_when_the_logs_are_merged_with_readings(crash, seed):
     with Recording.open(crash.path) as recording:
@@ -194,7 +194,7 @@ def test_no_logged_error_is_lost_when_the_logs_are_merged_with_readings(crash, s
     assert all(incident_sentence(incident, str) for incident in happened.incidents)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_silent_node_is_a_blind_spot_and_its_later_crash_isnt_dated_back(night):
     night.simulated.silence(night.victim)
     night.read(200)
@@ -205,7 +205,7 @@ def test_silent_node_is_a_blind_spot_and_its_later_crash_isnt_dated_back(night):
     assert night.outage.began_ns == pytest.approx(crashed_ns, abs=2e9 * READING_SECONDS)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_unmonitored_vm_whose_uptime_goes_on_isnt_called_down(night):
     night.simulated.silence(night.victim)
     night.simulated.apply(CrashClusterService(VICTIM))
@@ -213,7 +213,7 @@ def test_unmonitored_vm_whose_uptime_goes_on_isnt_called_down(night):
     assert {(vm.recovery, vm.down_seconds) for vm in night.outage.vms} == {(VmRecovery.UNKNOWN, None)}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failure_in_a_gap_has_no_time_without_logs(night):
     night.session.close()
     night.simulated.advance(3600)
@@ -230,7 +230,7 @@ def test_failure_in_a_gap_has_no_time_without_logs(night):
 
 
 @pytest.mark.parametrize("unfollowed_seconds", [100, 3600])
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_logs_tell_a_failure_in_a_gap_once(logged_night, crash, unfollowed_seconds):
     night = logged_night
     night.session.close()
@@ -254,7 +254,7 @@ def test_neither_events_nor_account_say_that_vms_failed_which_moved_in_a_gap(nig
     assert (night.outage.vms, night.outage.has_all_vms) == ((), False)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_silence_of_all_nodes_becomes_an_outage_when_they_start_again(night):
     cluster = night.simulated.world.cluster
     for request in (CrashNode, PowerOnNode):
@@ -265,7 +265,7 @@ def test_silence_of_all_nodes_becomes_an_outage_when_they_start_again(night):
     assert [vm.is_estimate and vm.down_seconds > 300 for vm in night.outage.vms] == [True] * len(cluster.vms)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_outage_keeps_its_key_when_the_logs_tell_it_first(logged_night):
     night = logged_night
     night.simulated.apply(PartitionNetwork(((VICTIM,),)))
@@ -275,7 +275,7 @@ def test_outage_keeps_its_key_when_the_logs_tell_it_first(logged_night):
     assert (first.vms, night.outage.key, night.outage.nodes) == ((), first.key, (night.victim,))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_logs_tell_what_happened_before_following_and_readings_that_it_is_over(night):
     night.session.close()
     night.path.unlink()
@@ -302,7 +302,7 @@ def test_lost_connection_is_a_gap_and_no_outage(night):
     assert gap.ended_ns - gap.began_ns == 110e9
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_account_is_only_told_again_after_a_change(night):
     before = night.happened
     night.read(10)
@@ -315,14 +315,13 @@ def test_account_is_only_told_again_after_a_change(night):
     assert (changes.kind, changes.parts[0].name) == (IncidentKind.CHANGES, vm.name)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(len(KINDS)), 69, 5028, 5146, 5470])
 def test_recording_of_a_seeded_night_has_the_true_vms_and_times(seed, tmp_path):
     assert recording_mistakes(seed, tmp_path) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drain_of_the_last_node_that_only_saved_its_vms_isnt_complete(tmp_path):
     _, happened, _ = recorded_night(5028, tmp_path)
     assert [told.ending for told in happened.incidents if told.kind is IncidentKind.DRAIN] == [WorkEnding.INTERRUPTED]

@@ -83,7 +83,7 @@ def _check_whole(opening: Opening) -> None:
     assert set(outage.waiting.values()) == {0}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_large_outage_keeps_its_cause_in_the_past_and_after_reopening(tmp_path: Path) -> None:
     session = Session.new(sample("r2-maximum"), path=tmp_path / "large.hvlab")
     try:

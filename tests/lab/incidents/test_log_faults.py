@@ -259,7 +259,7 @@ def few_events(seed: int) -> list[LogExcerpt]:
     return few
 
 
-@pytest.mark.parametrize("seeds", [range(3), pytest.param(range(3, 300), marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("seeds", [range(3), pytest.param(range(3, 300), marks=pytest.mark.slow)])
 def test_health_has_a_finding_whenever_what_happened_has_something_that_is_not_over(seeds: range) -> None:
     for seed in seeds:
         state = (VmState.RUNNING, VmState.OFF, VmState.PAUSED_CRITICAL)[seed % 3]

@@ -112,7 +112,7 @@ def list_findings(cluster: Cluster) -> list[tuple[str, ...]]:
     return sorted((finding.kind, *(thing.name for thing in finding.objects)) for finding in findings)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rowan_is_only_amber_with_its_slow_node() -> None:
     sound, noisy, slow = (Lab.load(INVENTORIES / f"rowan{name}.json") for name in ("-sound", "", "-slow-node"))
     sound_health, noisy_health = sound.health(), noisy.health()
@@ -244,7 +244,7 @@ def test_cause_in_the_source_warns_other_vms_until_one_has_left() -> None:
     assert warned_jobs(rowan.move(3, "PAYROLL").read(), "WIFI") == set()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_dismissal_outlasts_the_newest_vm_of_its_finding_but_covers_no_later_error() -> None:
     cluster = Rowan().log(5, "LEARN", 9999, IN_USE).log(3, "WIFI", 9999, IN_USE).read()
     (finding,) = first_look(cluster).findings
@@ -310,7 +310,7 @@ def test_failed_export_and_error_about_a_file_have_their_causes() -> None:
     assert [fault.cause_key for fault in cluster.gaps.faults] == ["name-taken", "file-in-use"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_guest_crash_stays_accepted_under_its_former_key_but_no_other_does() -> None:
     for name, hours, note in (("LEARN", 7, "Known."), ("LEARN", 3, None), ("WIFI", 7, None)):
         rowan = Rowan()
@@ -321,7 +321,7 @@ def test_guest_crash_stays_accepted_under_its_former_key_but_no_other_does() -> 
         assert [finding.accepted for finding in first_look(cluster).findings] == [note]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [9999, 21024])
 def test_health_quotes_windows_but_a_warning_is_short_and_does_not(number: int, tmp_path: Path) -> None:
     words = "{Geheim}.vhdx ist belegt."
@@ -336,7 +336,7 @@ def test_health_quotes_windows_but_a_warning_is_short_and_does_not(number: int, 
     assert "Geheim" not in str(anonymize_inventory(path)[0])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_replications_with_one_cause_share_a_finding_and_their_accepted_risks() -> None:
     rowan = Rowan()
     for name in ("LEARN", "PAYROLL"):

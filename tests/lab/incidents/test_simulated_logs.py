@@ -72,7 +72,7 @@ def test_full_log_no_longer_reaches_back() -> None:
     assert (system.from_ms, len(system.events)) == (5, MAX_EVENTS_PER_LOG)
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", [*range(len(KINDS)), 141, 466, 7998])
 def test_cause_of_a_seeded_night_is_right_or_unknown(seed: int) -> None:
     night = SeededNight(seed).run()

@@ -389,8 +389,8 @@ PERIODS_SECONDS = (5 * MINUTE, 150 * MINUTE)
 """Half of the events crowd into the short one, so that they're taken for parts of one incident."""
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("seeds", [range(30), pytest.param(range(30, 500), marks=pytest.mark.thorough)])
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(30), pytest.param(range(30, 500), marks=pytest.mark.slow)])
 def test_any_jumble_of_events_gives_a_consistent_account(seeds: range) -> None:
     for seed in seeds:
         chance = Random(seed)

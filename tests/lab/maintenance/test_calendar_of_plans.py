@@ -19,7 +19,7 @@ def _cpu_share(lab: Lab) -> float:
     return float(metrics_sample(lab.world).vm_cpu_share.mean())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_for_saturday_night_meets_the_load_of_saturday_night(lab: Lab) -> None:
     plan = lab.plan_maintenance(start="Sat 22:00", seeds=1, processes=0)
     assert plan.forecast.window == "Sat 28 Nov, 22:00 to Sun 29 Nov, 03:00"
@@ -33,7 +33,7 @@ def test_plan_for_saturday_night_meets_the_load_of_saturday_night(lab: Lab) -> N
     assert _cpu_share(lab) == pytest.approx(BUSY_SHARE, rel=0.3)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_window_without_a_date_begins_after_the_cluster_was_read(lab: Lab) -> None:
     def start(**options: str) -> str:
         return lab.plan_maintenance(nodes=["NODE1"], seeds=1, processes=0, **options).forecast.window[:17]  # type: ignore[arg-type]

@@ -39,7 +39,7 @@ def test_shifts_are_those_of_the_zones_with_the_offset_that_was_read(
     assert possible_shifts_seconds(cluster, start_ns, end_ns) == shifts
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("collected", "day", "start", "end", "answer"),
     [

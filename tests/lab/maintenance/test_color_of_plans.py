@@ -10,6 +10,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import inventory_of
 from tests.harness.answers.left_behind import dynamic_vm, lab_of, nodes_of, static_vm
 
+pytestmark = pytest.mark.slow
+
 _CONTROLLER = "domain_controller = true\nclustered = false"
 _CASES = {
     "harmless": (static_vm("WEB", "A", 4), None),
@@ -27,7 +29,6 @@ def kinds_of(plan) -> set[str]:
     return {finding.kind for finding in plan.findings}
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("move_back", [True, False])
 @pytest.mark.parametrize("case", _CASES)
 def test_plan_warns_of_what_its_drain_or_shutdown_does(case: str, move_back: bool) -> None:
@@ -43,7 +44,6 @@ def test_plan_warns_of_what_its_drain_or_shutdown_does(case: str, move_back: boo
     assert kinds_of(plan) & {"side-effect", "last-partner"} == {kind} - {None}
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("at_once", [1, 2])
 def test_controllers_only_count_as_down_if_they_are_so_together(at_once: int) -> None:
     vms = static_vm("DC01", "A", 2, _CONTROLLER) + static_vm("DC02", "B", 2, _CONTROLLER)
@@ -53,7 +53,6 @@ def test_controllers_only_count_as_down_if_they_are_so_together(at_once: int) ->
     assert ("domain controllers that are up" in plan.verdict) is (at_once == 2)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("node", "is_needed"), [("A", True), ("B", False)])
 def test_plan_names_a_change_that_only_the_lab_has_if_it_needs_it(node: str, is_needed: bool, tmp_path: Path) -> None:
     real = lab_of(nodes_of("ABC", 64, "2022") + static_vm("PRINT", "A", 2, 'disk = "10 GB"\nclustered = false'))

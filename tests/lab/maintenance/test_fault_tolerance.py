@@ -56,7 +56,7 @@ def test_pairs_of_nodes_with_room_are_not_examined_one_by_one(monkeypatch: pytes
     assert len(asked) == 12
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_all_pairs_at_once_are_judged_like_each_one() -> None:
     counts = set()
     for random in map(Random, range(40)):
@@ -75,7 +75,7 @@ def at(band: tuple[CanLose, ...], time_ns: int) -> CanLose:
     return next(one for one in band if one.start_ns <= time_ns < one.end_ns)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_tolerance_is_what_the_assessment_and_every_pair_say() -> None:
     seen = set()
     for seed in range(120):
@@ -131,7 +131,7 @@ def test_large_cluster_with_room_is_not_evaluated_pair_by_pair(monkeypatch: pyte
     assert len(asked) == 40
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pool_that_is_still_repairing_limits_the_band() -> None:
     world = new_world(pool_record(4, Resiliency.TWO_WAY, 4), 1)
     band, night = band_of(world, QUICK), run_night(world, filled_in(world.cluster, 0, QUICK)).night
@@ -154,7 +154,7 @@ def test_drain_counts_with_the_room_that_it_leaves() -> None:
     assert first.why.startswith("By 00:0")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_failure_just_before_a_drain_counts_with_that_drain() -> None:
     world = new_world(evenly(5, 5), 1)
     choices = filled_in(world.cluster, 0, replace(QUICK, nodes=(NodeId(0), NodeId(1))))
@@ -200,6 +200,6 @@ def promises_kept(seed: int) -> int:
     return trials
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_band_never_promises_more_than_the_cluster_survives() -> None:
     assert sum(map(promises_kept, range(9))) > 40

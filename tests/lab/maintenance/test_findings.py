@@ -280,7 +280,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
 }
 
 
-@pytest.mark.quick_cases("only one owner")
+@pytest.mark.slow(but=["only one owner"])
 @pytest.mark.parametrize("case", CASES)
 def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
     make, values, kind, words, labels = CASES[case]
@@ -379,7 +379,7 @@ def test_paused_node_is_said_to_be_resumed_and_is() -> None:
     assert tried.world.cluster.nodes[first.id].state is NodeState.UP
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vms_that_load_balancing_moves_are_named_and_stay_without_it() -> None:
     record = cluster_of(guest(0, 0, 16), *(guest(number, 1, 3) for number in (1, 2, 3, 4)), guest(5, 2, 16))
     forecast = planned(record, nodes=(0,), install_seconds=1800.0)
@@ -390,7 +390,7 @@ def test_vms_that_load_balancing_moves_are_named_and_stay_without_it() -> None:
     assert all(one.first_node == one.last_node for one in planned(record, way.choices).night.vms)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     world, values = new_world(pool_record(2, None, 6), 1), {"start_ns": START_NS, "repair_speed": RepairSpeed.VERY_LOW}
     roomy = plan_maintenance(world, MaintenanceChoices(**values), runs=1)
@@ -406,7 +406,7 @@ def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     assert any(one.text.endswith("The window has no room for that.") for one in found)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("lacks", ["", "memory", "pool"])
 def test_imported_cluster_is_a_yes_only_if_nothing_is_assumed(lacks: str, tmp_path: Path) -> None:
     inventory: Any = inventory_of(pool_record(3, None, 4))
@@ -423,7 +423,7 @@ def test_imported_cluster_is_a_yes_only_if_nothing_is_assumed(lacks: str, tmp_pa
     assert "4 VMs have no disk load in the lab" in of_kind(forecast, FindingKind.NOTE)[-1].text
 
 
-@pytest.mark.quick_cases("2008 R2-2-values0")
+@pytest.mark.slow(but=["2008 R2-2-values0"])
 @pytest.mark.parametrize(
     ("release", "nodes", "values"), [("2008 R2", 2, {}), ("2008 R2", 3, {}), ("2019", 2, {"is_upgrade": True})]
 )
@@ -507,8 +507,7 @@ def test_way_out_of_other_runs_has_to_help_with_every_seed(last_is_fine: bool) -
     assert "To avoid it" in finding.text
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("2")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", short_or_long((0, 2, 3), tuple(range(8))))
 def test_random_lab_has_no_downtime_that_the_forecast_omits(seed: int) -> None:
     dice = Random(seed)

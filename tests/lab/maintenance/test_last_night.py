@@ -26,7 +26,7 @@ def saved(logs: Logs, folder: Path, **sections: Any) -> Path:
     return folder / "c.json"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_forecast_knows_nothing_of_the_night_itself_but_learns_from_the_one_before(tmp_path: Path) -> None:
     quick, slow = (Lab.load(saved(Logs().night(install=install), tmp_path)).compare_last_night() for install in (9, 50))
     assert quick.forecast_seconds == slow.forecast_seconds
@@ -40,7 +40,7 @@ def test_forecast_knows_nothing_of_the_night_itself_but_learns_from_the_one_befo
     assert "48 min to install (as on 22 October)" in taught.given
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("write_factor", "rating"), [(1.0, Rating.GOOD), (3.0, Rating.UNKNOWN)])
 def test_forecast_that_was_fitted_to_much_of_its_night_is_not_green(
     tmp_path: Path, write_factor: float, rating: Rating
@@ -81,7 +81,7 @@ def test_without_history_the_time_to_install_is_an_estimate_for_the_release(rele
     assert filled_in(cluster, 0, MaintenanceChoices(install_seconds=600)).install_seconds == 600
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_that_only_fits_without_the_pauses_of_the_last_night_is_no_yes(tmp_path: Path) -> None:
     lab = Lab.load(saved(Logs().turn(1, 0).turn(2, 120).turn(3, 240), tmp_path))
     tight, roomy = (lab.plan_maintenance(end=end, seeds=1) for end in ("02:00", "05:00"))
@@ -89,7 +89,7 @@ def test_plan_that_only_fits_without_the_pauses_of_the_last_night_is_no_yes(tmp_
     assert "as on 21 November, the night takes 2 h 36 min longer" in tight.findings[0].text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_command_and_report_have_the_night_its_times_and_the_reading(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -115,7 +115,7 @@ def test_command_and_report_have_the_night_its_times_and_the_reading(
     assert main(["maintenance", str(saved(Logs(), tmp_path)), "--last-night"]) == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_fitted_pool_repeats_the_repairs_of_the_sample_but_its_forecast_had_no_fit() -> None:
     lab = Lab.sample("inherited-cluster")
     cluster, comparison = lab.world.cluster, lab.compare_last_night()

@@ -30,7 +30,7 @@ def _about(plan: LabMaintenancePlan, words: str) -> tuple[str, list[str]]:
     return finding.text, [cause.title for cause in finding.fixes]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_and_runbook_tell_of_the_drive_that_stops_the_preflight(plan: LabMaintenancePlan, tmp_path: Path) -> None:
     assert "A drive with a warning stops the runbook." in plan.forecast.verdict
     assert _about(plan, "preflight")[1] == ["Drive 5 of BRK-N3 reports Predictive Failure"]
@@ -40,18 +40,18 @@ def test_plan_and_runbook_tell_of_the_drive_that_stops_the_preflight(plan: LabMa
     assert "To finish all steps, start by 01:" in header
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vms_that_stay_for_different_reasons_get_a_fix_each(plan: LabMaintenancePlan) -> None:
     fixes = _about(plan, "APP06 and APP10 can't move")[1]
     assert fixes == ["APP06 has an ISO from a local disk", "APP10 has only one possible owner"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_witness_is_not_promised_to_save_a_two_way_mirror(plan: LabMaintenancePlan) -> None:
     assert "witness. That isn't enough for Scratch, because too few copies" in _about(plan, "cloud witness")[0]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_wait_for_repairs_that_the_history_has_forgotten_still_counts(plan: LabMaintenancePlan) -> None:
     assert (plan.fits_window, plan.answer) == (True, "unknown")
     assert _about(plan, "With storage repair and pauses as on 21 November")[0].endswith("and doesn't fit.")
@@ -88,7 +88,7 @@ def test_second_failure_is_blamed_on_the_offline_pool() -> None:
     assert advice == ["Bring their storage back first."]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drive_that_stops_the_preflight_is_no_yes() -> None:
     options = {"nodes": ["LARK-HV2"], "start": "22:00", "seeds": 1}
     lab = Lab.sample("inherited-cluster")

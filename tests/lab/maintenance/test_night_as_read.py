@@ -90,7 +90,7 @@ def test_night_as_read_leaves_out_what_only_the_lab_has(tmp_path: Path) -> None:
     assert FindingKind.DOWNTIME in _kinds_as_read(lab, "A", "C", protected_vms=(lab.vms["NEW"].id,))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_names_the_change_that_it_needs(tmp_path: Path) -> None:
     lab = _imported_print_server(tmp_path)
     lab.ask("make-highly-available", vm="PRINT")
@@ -102,7 +102,7 @@ def test_plan_names_the_change_that_it_needs(tmp_path: Path) -> None:
     assert plan.rating == "warning"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_with_a_simulated_failure_names_no_change(tmp_path: Path) -> None:
     lab = _imported_print_server(tmp_path)
     lab.ask("make-highly-available", vm="PRINT")

@@ -38,7 +38,7 @@ SOON = MaintenanceChoices(start_ns=10 * MINUTE_NS)
 TINY = small_record((guest(0, 0), guest(1, 1)), 3, PROFILES["2022"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "seed", "values"),
     [
@@ -70,7 +70,7 @@ def test_lab_does_what_was_forecast(name: str, seed: int, values: dict[str, Any]
     assert [one.steps for one in node_nights(world.cluster, 0)] == [one.steps for one in forecast.night.nodes]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_hyperconverged_keeps_its_volumes_online_at_every_second() -> None:
     world = new_world(sample("hyperconverged"), 1)
     forecast = plan_maintenance(world, stages=())
@@ -93,7 +93,7 @@ def test_hyperconverged_keeps_its_volumes_online_at_every_second() -> None:
     assert forecast.night.fullest_share > fullest[0] + 0.05
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_defaults_come_near_a_published_run() -> None:
     """Cluster-Aware Updating took 151 minutes for 6 nodes with 135 VMs, on hardware that isn't known."""
     record = generate_cluster(6, 135, PROFILES["2022"], link_bytes_per_second=1.25e9)
@@ -102,7 +102,7 @@ def test_defaults_come_near_a_published_run() -> None:
     assert 15 <= night.seconds / 60 / 6 <= 30
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_seeds_give_a_range_and_only_then_a_yes() -> None:
     first = plan_maintenance(new_world(TINY, 7), SOON, stages=())
     assert (first.answer, first.end_range_ns) == ("unknown", None)
@@ -125,7 +125,7 @@ def test_canceled_plan_keeps_its_results() -> None:
         plan_maintenance(world, SOON, watch=lambda *_: False)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_executor_gives_the_same_forecast() -> None:
     with ThreadPoolExecutor(1) as executor:
         mapped = plan_maintenance(new_world(TINY, 1), SOON, executor, runs=3)
@@ -153,7 +153,7 @@ def in_a_thread(monkeypatch: pytest.MonkeyPatch) -> Iterator[PlanRunner]:
     runner.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
 def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     expected, watch = plan_maintenance(new_world(TINY, 3), SOON), PlanInProgress._on_progress
@@ -179,7 +179,7 @@ def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monk
         session.plan_maintenance(SOON).answer.result(0)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_newer_plan_cancels_the_older_and_reuses_its_start(
     in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -212,7 +212,7 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
     assert len(starts) == 2
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_first_run_tells_each_node_as_it_is_done(in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch) -> None:
     started: Future[PlanInProgress] = Future()
     told: list[tuple[str, float]] = []

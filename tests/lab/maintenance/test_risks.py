@@ -51,7 +51,7 @@ def way(finding: NightFinding, label: str) -> Alternative:
     return next(one for one in finding.ways_out if one.label == label)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_equal_risks_share_a_line_and_each_node_keeps_its_own() -> None:
     record = cluster_with(2, 2, 2, 4, 2, 2)
     forecast = planned(record)
@@ -73,7 +73,7 @@ def test_equal_risks_share_a_line_and_each_node_keeps_its_own() -> None:
     assert other.text.startswith("If another node fails while NODE1 is down, its VMs restart on the remaining nodes.")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_night_with_a_failure_says_so_and_leads_back() -> None:
     record = cluster_with(2, 2, 2, 2, 2)
     forecast = planned(record)
@@ -94,7 +94,7 @@ def test_failure_that_cannot_happen_is_refused(pair: tuple[int, ...]) -> None:
         planned(cluster_with(2, 2, 2), nodes=(0, 1), also_fails=pair)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_cannot_move_stays_off_with_its_node() -> None:
     record = cluster_with(2, 2, 2, 2, 2)
     record = replace(record, vms=(*record.vms[:4], replace(record.vms[4], highly_available=False)))
@@ -107,7 +107,7 @@ def test_vm_that_cannot_move_stays_off_with_its_node() -> None:
     assert [vm.name for vm in tried.vms if vm.downtimes and vm.downtimes[-1].end_ns is None] == ["VM04"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_worst_other_node_is_the_one_whose_vms_find_no_node() -> None:
     record = cluster_with(2, 2, 2, 8, 2, 2)
     tied = replace(record.vms[4], possible_owners=(NodeId(0), NodeId(4)))
@@ -119,7 +119,7 @@ def test_worst_other_node_is_the_one_whose_vms_find_no_node() -> None:
     assert (first.rating, first.vms, second.rating, second.other) == (Rating.WARNING, (4,), Rating.IN_PROGRESS, 3)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_run_that_would_go_on_to_stop_vms_says_so() -> None:
     record = cluster_with(2, 2, 2, 2, 2)
     tied = replace(record.vms[4], possible_owners=(NodeId(1), NodeId(4)))
@@ -132,7 +132,7 @@ def test_run_that_would_go_on_to_stop_vms_says_so() -> None:
     assert finding.ways_out[0].effect.endswith(f"Maintenance is done at {tried.clock(tried.night.end_ns)}.")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_lost_quorum_has_a_remedy_when_fewer_nodes_at_once_keep_it() -> None:
     record = cluster_with(2, 2, 2, 2, 2, release="2008 R2 SP1")
     forecast = planned(record, nodes=(0, 1), nodes_at_once=2)
@@ -146,7 +146,7 @@ def test_lost_quorum_has_a_remedy_when_fewer_nodes_at_once_keep_it() -> None:
     ]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_volumes_of_a_two_way_mirror_go_offline_as_the_band_says() -> None:
     record = pool_record(4, Resiliency.TWO_WAY, 4)
     forecast = planned(record, nodes=(1,))
@@ -159,7 +159,7 @@ def test_volumes_of_a_two_way_mirror_go_offline_as_the_band_says() -> None:
     assert tried.night.offline_volumes == ("Volume1", "Volume2")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nodes_of_an_upgrade_have_their_risks_from_the_installation_on() -> None:
     record = cluster_with(2, 2, 2)
     forecast = planned(record, is_upgrade=True)
@@ -168,7 +168,7 @@ def test_nodes_of_an_upgrade_have_their_risks_from_the_installation_on() -> None
     assert tried.night.end_ns == forecast.risks[2].stays_down.stops_ns
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nothing_is_promised_when_memory_is_unknown() -> None:
     record = cluster_with(2, 2, 2, 2, 2)
     forecast = planned(replace(record, vms=(replace(record.vms[0], unread_memory=UnreadMemory.TABLE), *record.vms[1:])))
@@ -178,7 +178,7 @@ def test_nothing_is_promised_when_memory_is_unknown() -> None:
     assert {one.label for one in forecast.can_lose} == {"unknown"}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_band_follows_the_first_result_before_any_other_stage() -> None:
     world = new_world(cluster_with(2, 2, 2), 1)
     assert not plan_maintenance(world, QUICK, watch=lambda _stage, done, _: done < 1).can_lose

@@ -22,6 +22,8 @@ from hvgui.lab.maintenance.shortening import with_shortcuts
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.engine.pool_labs import pool_record
 
+pytestmark = pytest.mark.slow
+
 QUICK = MaintenanceChoices(start_ns=0, install_seconds=120.0, restart_seconds=300.0)
 
 
@@ -48,7 +50,6 @@ def everything_said(forecast: MaintenanceForecast) -> str:
     return " ".join((*texts(forecast).values(), *forecast.tried_in_vain))
 
 
-@pytest.mark.thorough
 def test_each_shortcut_saves_what_planning_again_shows() -> None:
     record = evenly(5, 2, gigabits=0.2, gigabytes=4)
     forecast = planned(record)
@@ -64,14 +65,12 @@ def test_each_shortcut_saves_what_planning_again_shows() -> None:
     assert forecast.shortcuts[0].saved_seconds > forecast.shortcuts[1].saved_seconds
 
 
-@pytest.mark.thorough
 def test_migration_settings_are_offered_if_they_help_and_the_network_has_them() -> None:
     forecast = planned(evenly(3, 9, gigabits=25, gigabytes=2))
     assert any(one.way.choices.simultaneous_migrations for one in forecast.shortcuts)
     assert "igrating with SMB" in everything_said(forecast)
 
 
-@pytest.mark.thorough
 def test_two_at_once_names_that_nothing_can_be_lost() -> None:
     forecast = planned(evenly(4, 1))
     assert min(one.nodes or 0 for one in forecast.can_lose) == 1
@@ -79,7 +78,6 @@ def test_two_at_once_names_that_nothing_can_be_lost() -> None:
     assert "SMB" not in everything_said(forecast)
 
 
-@pytest.mark.extended
 def test_old_release_is_not_offered_settings_and_is_told_why_two_cannot_go() -> None:
     forecast = planned(evenly(3, 1, "2008 R2 SP1"))
     assert "igrating" not in everything_said(forecast)
@@ -88,7 +86,6 @@ def test_old_release_is_not_offered_settings_and_is_told_why_two_cannot_go() -> 
     assert any(one.startswith("Taking two nodes at once doesn't work.") for one in forecast.tried_in_vain)
 
 
-@pytest.mark.thorough
 def test_shortcut_that_interrupts_a_vm_is_not_offered() -> None:
     record = evenly(5, 1)
     pair = replace(record.vms[0], possible_owners=(record.nodes[0].id, record.nodes[1].id))
@@ -105,7 +102,6 @@ def _with_long_repairs() -> ClusterRecord:
     return replace(record, vms=vms, pool=replace(record.pool, repair_speed=RepairSpeed.VERY_LOW))
 
 
-@pytest.mark.thorough
 def test_pool_is_offered_a_higher_repair_speed_and_never_two_nodes() -> None:
     record = _with_long_repairs()
     forecast = planned(record, nodes=(0, 1), restart_seconds=1800.0)
@@ -117,7 +113,6 @@ def test_pool_is_offered_a_higher_repair_speed_and_never_two_nodes() -> None:
     assert "repair speed" not in everything_said(older)
 
 
-@pytest.mark.thorough
 def test_shortcut_that_fits_is_the_way_out_of_a_short_window() -> None:
     record = evenly(5, 1)
     end_ns = again(record, QUICK).night.end_ns * 8 // 10
@@ -130,7 +125,6 @@ def test_shortcut_that_fits_is_the_way_out_of_a_short_window() -> None:
     assert len(finding.ways_out) == 1
 
 
-@pytest.mark.thorough
 def test_small_saving_is_dropped_when_other_seeds_lack_it() -> None:
     record = evenly(5, 2, gigabits=0.2, gigabytes=4)
     forecast = planned(record, runs=2, install_seconds=3600.0)

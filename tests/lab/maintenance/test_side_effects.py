@@ -208,7 +208,7 @@ def test_margin_that_has_warned_is_not_judged_again_and_the_findings_stay_the_sa
     assert warnings == ["short-at-peak", "short-at-peak"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_is_the_same_if_rejected_nights_are_judged_too(monkeypatch) -> None:
     # Two of four nodes can't host these at 14:00. On the slow network, further ideas are tried, mostly in vain.
     vms = "".join(dynamic_vm(f"RDS{number}", node, 4, 24) for number, node in enumerate("AABBCC"))

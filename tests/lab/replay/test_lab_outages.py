@@ -111,7 +111,7 @@ WINNERS = {
 }
 
 
-@pytest.mark.quick_cases("PrecautionKind.ANTI_AFFINITY")
+@pytest.mark.slow(but=["PrecautionKind.ANTI_AFFINITY"])
 @pytest.mark.parametrize("kind", PrecautionKind)
 def test_each_change_wins_somewhere_and_the_lab_gives_what_was_promised(lab, kind):
     record, nodes, gain, price = WINNERS[kind]
@@ -148,7 +148,7 @@ def test_a_setting_made_at_the_instant_of_the_failure_belongs_to_the_cluster_bef
     assert trainer.advice().helpful[0].gain == "1 min less for every VM"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_lost_storage_is_repaired_at_its_time_and_nothing_helps(lab):
     record = cluster_with(*USUAL)
     trainer = lab(record).do(60, FailLun(record.volumes[0].lun), 200, RestoreLun(record.volumes[0].lun), 100)
@@ -167,7 +167,7 @@ def test_nothing_is_promised_while_the_cluster_is_still_at_work(lab):
     assert down_seconds_in(trainer.replay())["SAP"] > 240
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nothing_is_promised_when_the_replay_differs_or_cant_be_checked(lab):
     trainer = lab(cluster_with(*USUAL)).do(60, CrashNode(1), 400)
     account = trainer.outages[-1]
@@ -190,7 +190,7 @@ def test_nothing_is_promised_when_the_replay_differs_or_cant_be_checked(lab):
         assert not advice.helpful
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_earlier_outage_is_replayed_without_the_next_one(lab):
     trainer = lab(cluster_with(*USUAL)).do(60, CrashNode(1), 400, PowerOnNode(1), 400, CrashNode(0), 400)
     assert set(trainer.advice(trainer.outages[0]).helpful[0].effect.saved_seconds) == {"MAIL", "SAP"}
@@ -201,7 +201,7 @@ def test_a_replay_whose_vm_stays_down_lasts_until_the_cluster_has_tried(lab):
     assert nanoseconds(240) < trainer.replay().ended_ns < nanoseconds(400)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_an_undone_repair_isnt_replayed(lab):
     record = cluster_with(*USUAL)
     trainer = lab(record).do(60, FailLun(record.volumes[0].lun), 200)
@@ -228,7 +228,7 @@ def test_progress_rises_and_canceling_ends_the_trials(lab):
     assert fractions == sorted(fractions)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 5))
 def test_random_failures_replay_as_they_happened(lab, seed):
     kinds = tuple(kind for kind in FaultKind if kind is not FaultKind.DRIVE)
@@ -240,7 +240,7 @@ def test_random_failures_replay_as_they_happened(lab, seed):
         assert advice.outcome in (ReplayOutcome.HELPED, ReplayOutcome.NOTHING_HELPS), advice.sentence
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_longer_wait_says_that_the_vms_keep_running_without_a_network(lab):
     record = cluster_with(*USUAL, wait_seconds=30)
     record = replace(record, volumes=(replace(record.volumes[0], share=r"\\FS01\VMs"),))

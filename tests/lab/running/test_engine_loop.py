@@ -53,7 +53,7 @@ def flat_out(record: ClusterRecord, seconds: float, *requests: Request) -> list[
     return told.events
 
 
-@pytest.mark.quick_cases("17.3")
+@pytest.mark.slow(but=["17.3"])
 @pytest.mark.parametrize("speed", [1.0, 17.3, 1_000.0, AS_FAST_AS_POSSIBLE])
 def test_results_are_the_same_at_any_speed(bench: Callable[..., Bench], record: ClusterRecord, speed: float) -> None:
     one = bench(reading=5e-4)
@@ -161,7 +161,7 @@ def test_a_refusal_names_its_reason_and_leaves_no_trace(bench: Callable[..., Ben
     assert read_lab(tmp_path / "a.hvlab").commands == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_requests_during_playback_replay_to_the_same_world(bench: Callable[..., Bench], tmp_path: Path) -> None:
     """Commands arrive at arbitrary points between slices. The journal records the times, which is enough to replay."""
     path = tmp_path / "busy.hvlab"
@@ -201,7 +201,7 @@ def test_many_requests_at_once_are_all_answered(bench: Callable[..., Bench], tmp
     assert [answer.result().command for answer in answers] == list(range(1, 61))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_flood_of_requests_is_handled_in_slices(bench: Callable[..., Bench]) -> None:
     """With a thousand requests at once, the thread still pauses in between."""
     one = bench(reading=1e-4)

@@ -68,7 +68,7 @@ def test_ended_tasks_survive_undo_and_redo(lab: DrivenLab) -> None:
     assert seen == [told, before_it_was_cancelled, told, told]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_past_moment_lists_tasks_ended_by_then(lab: DrivenLab) -> None:
     told = dict(lab.ended_tasks)
     ends = sorted(task.ended_ns or 0 for task in told.values())
@@ -81,7 +81,7 @@ def test_past_moment_lists_tasks_ended_by_then(lab: DrivenLab) -> None:
     assert tasks_of(lab.shown) == told
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_ended_tasks_survive_reopening_and_a_kill(lab: DrivenLab, tmp_path: Path) -> None:
     told = dict(lab.ended_tasks)
     killed = tmp_path / "killed.hvlab"
@@ -97,7 +97,7 @@ def test_ended_tasks_survive_reopening_and_a_kill(lab: DrivenLab, tmp_path: Path
         assert verify(path).agrees
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_each_branch_has_its_own_ended_tasks(lab: DrivenLab) -> None:
     told = dict(lab.ended_tasks)
     first = min(task.ended_ns or 0 for task in told.values())

@@ -74,7 +74,7 @@ def test_pause_mid_instant_completes_the_instant_first(amid: Bench) -> None:
     assert (amid.loop.world.now_ns, lost(amid)) == (LOST_NS, len(RECORD.vms))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_interrupted_instant_replays_identically(amid: Bench, tmp_path: Path) -> None:
     assert answer_of(amid, amid.loop.past.undo).accepted
     assert answer_of(amid, amid.loop.past.redo).accepted

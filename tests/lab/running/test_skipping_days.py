@@ -12,7 +12,7 @@ from tests.harness.engine.driven_lab import driven
 DAY = 86_400
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_days_that_are_skipped_get_as_many_values_as_their_age_keeps(tmp_path, monkeypatch) -> None:
     seconds = []
     monkeypatch.setattr(Autosave, "sample", lambda _, sample, **__: seconds.append(sample.time_ns // NANOSECONDS))

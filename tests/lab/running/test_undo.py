@@ -196,8 +196,7 @@ def test_requests_of_one_step_are_undone_and_redone_as_a_whole(lab: Lab) -> None
     assert (lab.timeline.undo_title, lab.timeline.redo_title) == (title, None)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("None")
+@pytest.mark.slow
 @pytest.mark.parametrize("speed", [None, 1.0, 700.0, AS_FAST_AS_POSSIBLE])
 def test_a_rehearsal_has_the_times_and_placement_of_a_fork(lab: Lab, speed: float | None) -> None:
     random = Random(str(speed))
@@ -254,7 +253,7 @@ def test_a_rehearsal_makes_all_of_its_requests_or_none(lab: Lab) -> None:
     assert lab.awaited(lab.rehearse(1.0, PauseVm(VmId(1)))).problems[0].code == "too-late"
 
 
-@pytest.mark.quick_cases("pause")
+@pytest.mark.slow(but=["pause"])
 @pytest.mark.parametrize("way", ["pause", "play", "step", "skip", "request", "undo"])
 def test_whatever_ends_the_skip_cancels_a_rehearsal(lab: Lab, way: str) -> None:
     assert lab.submit(PauseVm(VmId(0))).accepted
@@ -294,7 +293,7 @@ def test_step_is_undone_as_a_whole_after_reopening(lab: Lab, path: Path) -> None
         session.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_repeated_undo_and_redo_give_the_same_worlds(lab: Lab) -> None:
     worlds = []
     for number, request in enumerate((LiveMigrate(VmId(0), NodeId(1)), PauseVm(VmId(1)), ResumeVm(VmId(1)))):
@@ -392,7 +391,7 @@ def test_moment_outside_the_timeline_is_clamped(lab: Lab) -> None:
     assert lab.timeline.looking_at_ns is None, "that is the present"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_branching_from_a_past_moment(lab: Lab, path: Path) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
@@ -420,7 +419,7 @@ def test_branching_from_a_past_moment(lab: Lab, path: Path) -> None:
     assert saved_world.snapshot(restore_world(read_lab(path), path)) == what_if
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_undo_reaches_past_the_start_of_a_branch(lab: Lab) -> None:
     """The command belongs to the parent. Both branches remain, and the current one keeps the name."""
     lab.play_until(5)
@@ -502,7 +501,7 @@ def test_no_undo_without_a_file(bench: Callable[..., Bench]) -> None:
         lab.look_at(0)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_branch_stores_no_state_from_before_its_start(lab: Lab, path: Path) -> None:
     """Reopening and leaving the branch at that point must not save a state from before its start."""
     lab.play_until(5)
@@ -523,7 +522,7 @@ def test_branch_stores_no_state_from_before_its_start(lab: Lab, path: Path) -> N
     assert saved_world.snapshot(restore_world(read_lab(path), path)) == undone
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_added_server_is_undone_redone_and_compared(lab: Lab) -> None:
     """Every branch replays bit for bit, whichever servers it has. See `_agrees`."""
     lab.play_until(65)
@@ -556,7 +555,7 @@ def test_added_server_is_undone_redone_and_compared(lab: Lab) -> None:
     assert sorted(lab.mirror.nodes) == [0, 1, 2]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_undo_restores_a_removed_server(lab: Lab) -> None:
     lab.play_until(30)
     assert lab.submit(NewServer("NODE3")).accepted
@@ -577,7 +576,7 @@ def test_undo_restores_a_removed_server(lab: Lab) -> None:
     assert lab.mirror.nodes[NodeId(2)].name == "NODE3"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_repairs_of_a_pool_are_undone_saved_and_replayed(bench: Callable[..., Bench], path: Path) -> None:
     lab = Lab(bench(pool_record(3, vms=3), path=path))
     lab.submit(FailDrive(NodeId(0), 1))

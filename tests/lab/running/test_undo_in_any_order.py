@@ -7,6 +7,7 @@ from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
 
+import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
@@ -34,6 +35,8 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from tests.harness.clusters.first_lab import first_lab
 from tests.harness.long_form import short_or_long
+
+pytestmark = pytest.mark.slow
 
 RECORD: ClusterRecord = first_lab()
 VMS = st.integers(0, 3).map(VmId)

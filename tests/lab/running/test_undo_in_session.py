@@ -118,7 +118,7 @@ def test_closed_session_cancels_late_requests(session: Session) -> None:
     assert session.undo().cancelled()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Path) -> None:
     """A branch from minute 5 of 10 drains the node. Each branch has its own performance data."""
     one = bench(path=path)
@@ -149,7 +149,7 @@ def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Pat
     assert main_line.vms_memory_bytes[after].min() > off.vms_memory_bytes[late].max()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_metrics_of_a_new_server_start_when_it_is_added_and_others_have_no_gap(
     bench: Callable[..., Any], path: Path
 ) -> None:
@@ -199,7 +199,7 @@ def test_read_only_lab_can_show_the_past(session: Session, path: Path) -> None:
     assert read_lab(path).last_command == 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows does not let an open file be deleted")
 def test_history_is_kept_and_saved_when_the_lab_file_is_deleted(
     session: Session, path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
@@ -259,7 +259,7 @@ def test_verify_names_the_first_difference(
     assert words in capsys.readouterr().out
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="the harness kills as POSIX does")
 @pytest.mark.parametrize(
     ("harness", "count"), [("kills.py", "--kills=1"), ("mutated_labs.py", f"--files={short_or_long(4, 10)}")]

@@ -42,7 +42,7 @@ def read(folder: Path, text: str) -> Path:
     return path
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_automatic_balancing_moves_vms_and_replays_identically(tmp_path: Path) -> None:
     lab = tmp_path / "watched.hvlab"
     story = read_scenario(read(tmp_path, WATCHED.format(mode="automatic", limit=0.5)))
@@ -55,7 +55,7 @@ def test_automatic_balancing_moves_vms_and_replays_identically(tmp_path: Path) -
     assert verify(lab).agrees
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_tip_is_implemented_by_its_number(tmp_path: Path) -> None:
     more = '[[request]]\nat = "10 min"\ndo = "{do}"\ntip = 1\n'
     text = WATCHED.format(mode="manual", limit=0.5)
@@ -120,7 +120,7 @@ load = { cpu = { level = 0.05 } }
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_scenario_saves_power_on_schedule_and_replays_identically(tmp_path: Path) -> None:
     story = read_scenario(read(tmp_path, SAVING))
     # Three nodes keep no quorum with one off and one more lost; five do.
@@ -144,7 +144,7 @@ def test_scenario_saves_power_on_schedule_and_replays_identically(tmp_path: Path
     assert verify(lab).agrees
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_power_saving_without_automatic_mode_warns(tmp_path: Path) -> None:
     done = rehearse(read_scenario(read(tmp_path, SAVING.replace('mode = "automatic"', 'mode = "manual"'))))
     assert done.requests[0].result == "succeeded"

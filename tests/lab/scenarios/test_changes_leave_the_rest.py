@@ -114,7 +114,7 @@ def test_key_of_a_vm_table_changes_nothing_else() -> None:
     assert side_effects(VM_TABLE, by_vm_table) == {}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.checklist
 def test_every_optional_key_of_a_setting_is_tried() -> None:
     """Add the keys that this lists to `setting_cases.py`."""

@@ -69,7 +69,7 @@ generalised = true
     assert again.requests == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_an_export_beside_the_scenario_is_imported(tmp_path: Path) -> None:
     record = sample("small-business")
     off = replace(record.vms[0], state=VmState.OFF, assigned_bytes=0, snapshots=(), task=None)

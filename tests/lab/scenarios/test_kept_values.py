@@ -40,7 +40,7 @@ def record_after(do: str, *settings: Keys, subject: Keys) -> ClusterRecord:
     return lab.world.cluster.record()
 
 
-@pytest.mark.quick_cases("set-owners", "set-fault-domain")
+@pytest.mark.slow(but=["set-owners", "set-fault-domain"])
 @pytest.mark.parametrize("do", SETTINGS)
 def test_settings_one_at_a_time_give_the_same_as_all_together(do: str) -> None:
     subject, settings = SETTINGS[do]
@@ -50,7 +50,7 @@ def test_settings_one_at_a_time_give_the_same_as_all_together(do: str) -> None:
         assert record_after(do, *({key: settings[key]} for key in order), subject=subject) == together
 
 
-@pytest.mark.quick_cases("set-owners")
+@pytest.mark.slow(but=["set-owners"])
 @pytest.mark.parametrize("do", SETTINGS)
 def test_scenario_keeps_what_its_earlier_requests_have_set(do: str, tmp_path: Path) -> None:
     subject, settings = SETTINGS[do]

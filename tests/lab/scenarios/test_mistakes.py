@@ -256,7 +256,7 @@ WORDS = st.sampled_from(
 )
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @settings(max_examples=short_or_long(70, 150), deadline=None)
 @given(data=st.data())
 def test_swapped_value_never_causes_a_traceback(tmp_path_factory: pytest.TempPathFactory, data: st.DataObject) -> None:
@@ -268,7 +268,7 @@ def test_swapped_value_never_causes_a_traceback(tmp_path_factory: pytest.TempPat
     only_a_sentence(tmp_path_factory.mktemp("fuzz"), "\n".join(lines).encode())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(70, 150), deadline=None)
 @given(position=st.integers(0, len(GOOD)), length=st.integers(0, 12), garbage=st.binary(max_size=12))
 def test_corrupted_bytes_never_cause_a_traceback(

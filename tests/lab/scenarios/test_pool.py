@@ -41,7 +41,7 @@ def test_last_of_three_nodes_keeps_its_vms_only_with_a_san(
     assert ended.interruptions.still_down == still_down
 
 
-@pytest.mark.quick_cases("three-nodes-two-failures-pool-quorum-lost")
+@pytest.mark.slow(but=["three-nodes-two-failures-pool-quorum-lost"])
 @pytest.mark.parametrize(
     ("name", "code"),
     [("node-lost-during-repair", "pool-volume-offline"), ("three-nodes-two-failures", "pool-quorum-lost")],
@@ -95,7 +95,7 @@ def test_sample_keeps_its_pool_except_for_what_is_changed(tmp_path: Path) -> Non
     assert pool.volumes[3].footprint_bytes == 8 * TIB
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["hyperconverged", "todays-business"])
 def test_inventory_keeps_its_pool_and_what_was_assumed_about_it(name: str, tmp_path: Path) -> None:
     inventory = json.loads(json.dumps(inventory_of(sample(name))))

@@ -93,7 +93,7 @@ def test_name_placeholder_refers_to_its_request() -> None:
     assert all(one.request.snapshot == 0 for one in found)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_night_ends_with_every_file_merged() -> None:
     night = rehearse(read_scenario(NIGHT))
     assert {one.result for one in night.requests} == {"succeeded"}

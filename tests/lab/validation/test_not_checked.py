@@ -62,7 +62,7 @@ def test_every_test_says_what_it_rests_on() -> None:
     assert set(BASES) == {test.id for test in ALL_TESTS}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_sound_inventory_succeeds_without_the_tests_that_have_no_data(sound: Json, tmp_path: Path) -> None:
     report = validate(imported(sound, tmp_path), ValidationPlan())
     verdicts = {result.id: result.verdict for result in report.results}
@@ -79,8 +79,7 @@ def test_sample_has_all_its_data() -> None:
     assert not validate(Cluster(sample("todays-business")), ValidationPlan()).counts[Verdict.NOT_CHECKED]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("system.active-directory-ComputerSystem-Domain-None-hosts0")
+@pytest.mark.slow
 @pytest.mark.parametrize("hosts", [slice(None), slice(1)])
 @pytest.mark.parametrize(
     ("test", "owner", "name", "elsewhere"),
@@ -105,7 +104,7 @@ def test_missing_value_is_neither_success_nor_trouble(
     assert (result.verdict, result.is_in_doubt) == (Verdict.NOT_CHECKED, False)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_trouble_between_nodes_that_were_read_is_reported(sound: Json, tmp_path: Path) -> None:
     first, second, *_ = sound["hosts"]
     del first["Updates"], second["OperatingSystem"]["Caption"]
@@ -115,8 +114,7 @@ def test_trouble_between_nodes_that_were_read_is_reported(sound: Json, tmp_path:
     assert (reason.verdict, reason.about) == (Verdict.NOT_CHECKED, first["ComputerName"])
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("Misconfiguration.DRIVER-system.drivers")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("wrong", "test"),
     [
@@ -136,7 +134,7 @@ def test_simulated_trouble_is_reported(sound: Json, tmp_path: Path, wrong: Misco
     assert [finding.about for finding in result_of(cluster, test).findings if finding.verdict in TROUBLE] == [node.name]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("section", "state", "test"),
     [("groups", "Failed", "cluster.resource-status"), ("networks", "Partitioned", "network.communication")],
@@ -159,7 +157,7 @@ def test_table_says_nothing_about_the_setup(tmp_path: Path) -> None:
     assert (verdicts["cluster.names"], report.is_in_doubt) == (Verdict.SUCCESS, False)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_strict_only_fails_for_what_should_have_been_read(
     sound: Json, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -196,7 +194,7 @@ def wrong_answers(whole: ValidationReport, cut: ValidationReport) -> Iterator[st
         yield f"the overall result is {cut.verdict.value} instead of {whole.verdict.value}"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_less_knowledge_gives_no_better_result_and_no_new_trouble(seed: int, tmp_path: Path) -> None:
     inventory, wrong = imperfect_readings(seed)[1], []

@@ -32,7 +32,7 @@ def _of(record: ClusterRecord, test: str, **plan: object) -> ValidationResult:
     return result
 
 
-@pytest.mark.quick_cases("article-lab")
+@pytest.mark.slow(but=["article-lab"])
 @pytest.mark.parametrize("name", sample_names())
 def test_no_sample_fails(name: str) -> None:
     report = validate(Cluster(sample(name)), ValidationPlan())
@@ -175,7 +175,7 @@ def test_test_over_many_vms_can_be_canceled_midway() -> None:
     assert report.results[0].verdict is Verdict.CANCELLED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_excess_findings_are_counted() -> None:
     record = sample("r2-maximum")
     bare = replace(record, vms=tuple(replace(vm, possible_owners=()) for vm in record.vms))
@@ -219,7 +219,7 @@ def test_every_test_reports_its_start_and_end() -> None:
     assert told == ["0 inventory.system", "inventory.system", "1 inventory.processors", "inventory.processors"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_largest_cluster_fails_no_test(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.lab.validation.running.time.sleep", lambda _: None)
     report = validate(Cluster(sample("todays-maximum")), ValidationPlan(), PacedProgress(lambda: False))

@@ -73,7 +73,7 @@ def held(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Study, "take", take_and_wait)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_session_study_matches_a_standalone_study(session: Session, record: ClusterRecord) -> None:
     cases = all_of(Cluster(record))
     running = session.study(cases)
@@ -86,7 +86,7 @@ def test_session_study_matches_a_standalone_study(session: Session, record: Clus
     assert running.news() == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("lent_runs", "own_pools"), [(100, 0), (2, 1)])
 def test_first_trials_wait_for_no_process_to_start(
     session: Session, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch, lent_runs: int, own_pools: int
@@ -106,7 +106,7 @@ def test_first_trials_wait_for_no_process_to_start(
     assert done_before_start == [lent_runs] * own_pools
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, record: ClusterRecord) -> None:
     session.set_speed(500.0)
     session.play()
@@ -125,7 +125,7 @@ def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, re
     assert report.is_complete
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.usefixtures("held")
 @pytest.mark.parametrize("has_forecast_process", [False, True])
 def test_cancel_returns_partial_results(session: Session, record: ClusterRecord, has_forecast_process: bool) -> None:
@@ -147,7 +147,7 @@ def test_cancel_returns_partial_results(session: Session, record: ClusterRecord,
     assert not [child for child in multiprocessing.active_children() if child.is_alive()]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.usefixtures("held")
 def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     """Workers check a shared flag, which is set when the analysis is canceled."""
@@ -172,7 +172,7 @@ def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch:
         background._timed_trial(cases_of(world.cluster)[0])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_newer_study_cancels_the_previous_one(session: Session, record: ClusterRecord) -> None:
     cases = all_of(Cluster(record))
     first, second = session.study(cases), session.study(cases[:2])
@@ -186,7 +186,7 @@ class NoProcesses(ProcessPoolExecutor):
         raise OSError("no more processes")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(process_pool, "ProcessPoolExecutor", NoProcesses)
     world, cases = new_world(record, 3), all_of(Cluster(record))
@@ -207,7 +207,7 @@ def test_closing_cancels_a_study_in_a_thread(record: ClusterRecord, monkeypatch:
     assert not running.answer.result(0).is_complete
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
 def test_killed_worker_loses_no_result(monkeypatch: pytest.MonkeyPatch) -> None:
     world = new_world(generate_cluster(6, 40, PROFILES["2022"]), 3)
@@ -230,7 +230,7 @@ def test_killed_worker_loses_no_result(monkeypatch: pytest.MonkeyPatch) -> None:
     beside.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.usefixtures("held")
 def test_lab_is_closed_during_a_study(session: Session, record: ClusterRecord) -> None:
     running = session.study(cases_of(Cluster(record), 2))
@@ -242,7 +242,7 @@ def test_lab_is_closed_during_a_study(session: Session, record: ClusterRecord) -
         late.answer.result(0)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_study_of_a_past_moment(session: Session, record: ClusterRecord) -> None:
     """A past state and a read-only lab can be analyzed too."""
     cases = cases_of(Cluster(record))

@@ -174,7 +174,7 @@ def test_failure_that_stops_no_vm_tells_its_price():
     assert "redirected access" in brief.text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drive_failure_tells_the_rebuild():
     assert "rebuild the drive" in _preview(new_world(pool_record(4)), FailDrive(NODE1, 1)).brief.text
 
@@ -208,7 +208,7 @@ def test_partition_does_not_count_a_node_that_is_down_as_in_the_cluster():
     assert preview.brief.outcome == "No more nodes will leave the cluster. It still runs without NODE3."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("collected", ["", "2026-11-02T09:00:00+00:00"])
 def test_only_a_real_pool_rebuilds_at_an_assumed_speed(collected: str) -> None:
     world = new_world(replace(pool_record(4), collected=collected))

@@ -24,7 +24,7 @@ def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bo
     return said, {one.case.nodes[0]: one.is_survived for one in outcomes}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(10, 20), deadline=None)
 @given(SEEDS)
 def test_exactly_the_covered_failures_are_survived(seed: int) -> None:
@@ -32,7 +32,7 @@ def test_exactly_the_covered_failures_are_survived(seed: int) -> None:
     assert said == happened
 
 
-@pytest.mark.quick_cases("article-lab")
+@pytest.mark.slow(but=["article-lab"])
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "r2-maximum"])
 def test_capacity_check_and_simulation_agree_on_the_samples(name: str) -> None:
     said, happened = verdicts(sample(name))

@@ -41,7 +41,7 @@ def _repairing(resiliency: Resiliency) -> Lab:
     return lab
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("nodes", "resiliency", "witness", "survives", "title"),
     [
@@ -81,7 +81,7 @@ def test_no_n_minus_1_capacity_while_a_two_way_mirror_is_repaired(vms: int) -> N
     assert "Volume1 and Volume2 go offline." in "".join(what_if_html(report, lab.world.cluster))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_repair_counts_until_it_has_finished() -> None:
     lab = _repairing(THREE_WAY)
     health = _statement(lab, Aspect.POOL_HEALTH)
@@ -94,14 +94,14 @@ def test_repair_counts_until_it_has_finished() -> None:
     assert _statement(lab, Aspect.POOL_FAILURES).title == "Volumes can lose two nodes"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_fails_together_with_the_worst_case_drive() -> None:
     report = _repairing(THREE_WAY).what_if(2, crashes_only=True)
     both = [(one.case.drive, one.is_survived) for one in report.outcomes if one.case.kind is WhatIfKind.NODE_AND_DRIVE]
     assert both == [((1, 1), True), ((2, 1), False), ((1, 1), False), ((1, 1), False)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_estimated_repair_time_is_close_to_the_simulated_one() -> None:
     lab = Lab(_record(4))
     drive = next(one for one in lab.what_if(crashes_only=True).outcomes if one.case.kind is WhatIfKind.DRIVE)
@@ -126,8 +126,7 @@ def test_pool_without_reserve_has_no_room_for_a_repair() -> None:
     assert _statement(lab, Aspect.POOL_RESERVE).rating is Rating.BAD
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("Resiliency.FOUR_COPIES-True")
+@pytest.mark.slow
 @pytest.mark.parametrize(("resiliency", "survives"), [(Resiliency.FOUR_COPIES, True), (TWO_WAY, False)])
 def test_rack_counts_with_its_drives(resiliency: Resiliency, survives: bool) -> None:
     record = _record(4, resiliency)
@@ -163,7 +162,7 @@ def test_volume_counts_as_offline_even_if_a_joining_node_brings_it_back() -> Non
     assert (report.survives, lab.assess().n_minus_1) == (0, "no")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_report_shows_the_pool() -> None:
     lab = _repairing(THREE_WAY)
     lab.create_volume("R&D", "10 GB", "two-way mirror")
@@ -175,7 +174,7 @@ def test_report_shows_the_pool() -> None:
     assert "<h2>Storage Spaces Direct" not in Lab.new(vms=1).health().report()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_json_names_the_drive_and_the_volumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "two.hvlab"
     _repairing(TWO_WAY).save(path)

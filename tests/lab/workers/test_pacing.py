@@ -70,7 +70,7 @@ def test_the_engine_never_works_more_than_a_quarter_of_the_time(worked_seconds: 
     assert worked_seconds <= 0.2501 * (worked_seconds + rest_seconds(worked_seconds))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.floats(0.001, 1e6), st.lists(st.floats(0.0, 2.0), min_size=1, max_size=20))
 def test_deadlines_never_move_backward(speed: float, waits: list[float]) -> None:
     pacer = Pacer()

@@ -75,7 +75,7 @@ def test_shutdown_leaves_nobody_waiting(cancels: bool) -> None:
         executor.submit(str)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_previews_have_one_process_and_other_questions_the_other() -> None:
     pool = ForecastPool()
     try:

@@ -97,7 +97,7 @@ def test_following_needs_the_nodes_and_the_vms_of_one(
 
 
 @pytest.mark.parametrize(
-    ("failure", "can_follow"), [pytest.param("detail", True, marks=pytest.mark.thorough), ("access", False)]
+    ("failure", "can_follow"), [pytest.param("detail", True, marks=pytest.mark.slow), ("access", False)]
 )
 def test_practice_cluster_can_fail_its_check(
     capsys: pytest.CaptureFixture[str], failure: str, can_follow: bool

@@ -158,7 +158,7 @@ class Mortal:
         return why
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10))
 def test_each_reader_gets_each_alert_in_order_and_twice_only_if_the_answer_was_hidden(seed, tmp_path, monkeypatch):
     monkeypatch.setenv("no_proxy", HOST)

@@ -21,7 +21,7 @@ from hvgui.requests.nodes.shutdown import ShutDownNode
 from tests.harness.real_cluster.mornings import LoggedSource, few_vms
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 class Following:

@@ -18,6 +18,8 @@ from tests.harness.answers.replayed_outages import cluster_with, down_seconds_in
 from tests.harness.answers.seeded_nights import SeededNight
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 USUAL = (vm_on(1, "MAIL"), vm_on(1, "SAP"), vm_on(0, "WEB"))
 
 
@@ -73,7 +75,6 @@ def watch(tmp_path):
         watcher.session.close()
 
 
-@pytest.mark.thorough
 def test_an_unknown_cause_only_gets_what_holds_either_way(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL))).do(20, CrashNode(1), 340)
     advice = watcher.advice(watcher.outage(IncidentCause.UNKNOWN))
@@ -82,7 +83,6 @@ def test_an_unknown_cause_only_gets_what_holds_either_way(watch):
     assert not watcher.advice(watcher.outage(IncidentCause.CRASH)).sentence
 
 
-@pytest.mark.thorough
 def test_nothing_is_promised_when_the_unknown_cause_matters(watch):
     """With the usual wait, the VMs of a cut-off node would have continued. Those of a failed one wouldn't."""
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=30)))
@@ -92,7 +92,6 @@ def test_nothing_is_promised_when_the_unknown_cause_matters(watch):
     assert advice.helpful[0].precaution.title == "Wait 4 min for an isolated node"
 
 
-@pytest.mark.thorough
 def test_an_opened_recording_is_replayed_and_stays_as_it_is(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=90))).do(20, CrashNode(1), 190)
     watcher.session.close()
@@ -107,7 +106,6 @@ def test_an_opened_recording_is_replayed_and_stays_as_it_is(watch):
     assert watcher.session.path.read_bytes() == recorded
 
 
-@pytest.mark.thorough
 def test_the_cluster_in_a_gap_isnt_known(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=0))).do(10)
     in_gap_ns = watcher.session.present.now_ns() + 600 * 10**9
@@ -119,7 +117,6 @@ def test_the_cluster_in_a_gap_isnt_known(watch):
         assert "it wasn't followed then" in advice.sentence
 
 
-@pytest.mark.thorough
 def test_lost_storage_is_replayed(watch):
     record = cluster_with(*USUAL)
     lun = record.volumes[0].lun
@@ -129,7 +126,6 @@ def test_lost_storage_is_replayed(watch):
     assert down_seconds_in(watcher.replay())["SAP"] == pytest.approx(120, abs=10)
 
 
-@pytest.mark.thorough
 def test_a_witness_would_have_kept_quorum(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, nodes=4, has_witness=False)))
     watcher.do(20, CrashNode(1), CrashNode(2), 400, PowerOnNode(1), PowerOnNode(2), 400)
@@ -138,8 +134,6 @@ def test_a_witness_would_have_kept_quorum(watch):
     assert advice.helpful[0].precaution.kind is PrecautionKind.WITNESS
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_the_crash_of_the_practice_program_replays_faithfully(watch):
     simulated = SimulatedCluster(practice_record(), PRACTICE_SEED)
     program = PracticeProgram(simulated, PRACTICE_SEED)
@@ -172,7 +166,6 @@ class NightOnSharedVolume(SeededNight):
         return replace(record, vms=tuple(vms))
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [0, 1, 2, 3, 5, 11, 13, 16, 52, 79, 87])
 def test_each_kind_of_failure_replays_as_it_happened(watch, seed):
     night = NightOnSharedVolume(seed)

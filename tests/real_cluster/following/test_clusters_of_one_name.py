@@ -45,7 +45,7 @@ def test_what_makes_another_cluster(changes, difference):
     assert identity(**changes).difference_from(identity()) == difference
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_each_finds_its_own_file_and_a_named_file_is_refused(tmp_path):
     usual = tmp_path / "CLUSTER1.hvrec"
 
@@ -62,7 +62,7 @@ def test_each_finds_its_own_file_and_a_named_file_is_refused(tmp_path):
         assert second.following.recording.name == "CLUSTER1 (2).hvrec"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_recording_stops_when_the_name_leads_to_another_cluster(tmp_path):
     source = source_in("a.example")
     with followed(source, tmp_path / "a.hvrec") as session:

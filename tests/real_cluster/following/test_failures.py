@@ -62,15 +62,15 @@ def clustered_on(cluster, node):
     return [vm for vm in cluster.vms.values() if vm.owner == node and vm.highly_available]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(2, short_or_long(12, 100)))]
+    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, short_or_long(12, 100)))]
 )
 def test_each_fact_is_true_or_marked_through_random_failures(seed, tmp_path):
     follow_failures(seed, 60, tmp_path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fate", "state"), [(NodeFate.FAILED, VmState.CRITICAL), (NodeFate.CUT_OFF, VmState.PAUSED_CRITICAL)]
 )
@@ -87,7 +87,7 @@ def test_a_lab_continues_the_chosen_failure_with_the_rest_of_its_period(followed
     assert (clustered_on(run_until(lab, 600), 2), lab.cluster.nodes[2].is_up) == ([], False)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_isolated_node_that_answers_is_cut_off_without_asking(followed):
     followed.simulated.apply(PartitionNetwork(((2,),)))
     followed.read(10)
@@ -95,7 +95,7 @@ def test_an_isolated_node_that_answers_is_cut_off_without_asking(followed):
     assert run_until(lab_of(followed), 100).nodes[2].state is NodeState.ISOLATED
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_lab_continues_a_quarantine(followed):
     for _ in range(3):
         for request in (PartitionNetwork(((2,),)), HealNetwork()):
@@ -106,7 +106,7 @@ def test_a_lab_continues_a_quarantine(followed):
     assert lab_of(followed).cluster.nodes[2].quarantined_until_ns == pytest.approx(true_ns, abs=6 * NANOSECONDS)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_lab_of_a_cluster_without_quorum_has_none(followed):
     for node in (0, 1, 2):
         followed.simulated.apply(CrashNode(node))
@@ -114,7 +114,7 @@ def test_a_lab_of_a_cluster_without_quorum_has_none(followed):
     assert not quorum_status(run_until(lab_of(followed), 300)).active
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_commands_and_programs_choose_the_fate_too(followed, tmp_path, capsys):
     followed.simulated.apply(CrashNode(2))
     followed.read(10)
@@ -125,7 +125,7 @@ def test_commands_and_programs_choose_the_fate_too(followed, tmp_path, capsys):
     assert Lab.open(tmp_path / "lab.hvlab").nodes[2].has_power
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("was_read", [True, False])
 def test_a_node_that_is_down_and_empty_leaves_the_verdict_known(followed, tmp_path, was_read):
     followed.simulated.apply(CrashNode(2))
@@ -143,7 +143,7 @@ def test_a_node_that_is_down_and_empty_leaves_the_verdict_known(followed, tmp_pa
     assert (check_health(lab).node_failure.value is VerdictValue.UNKNOWN) != was_read
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_recording_with_unmerged_readings_keeps_the_hardware_too(followed, tmp_path):
     simulated, writer = followed.simulated, RecordingWriter.open(tmp_path / "old.hvrec", followed.source.origin)
     for _ in range(3):
@@ -157,7 +157,7 @@ def test_a_recording_with_unmerged_readings_keeps_the_hardware_too(followed, tmp
     assert all(vm.disks for vm in record.vms)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_what_has_changed_between_two_visits_leaves_events_and_nothing_is_forgotten(followed, tmp_path):
     followed.session.close()
     simulated, truth = followed.simulated, followed.truth
@@ -180,7 +180,7 @@ def test_what_has_changed_between_two_visits_leaves_events_and_nothing_is_forgot
         assert record.gaps.last_known[0].read_at == "2026-11-02T09:00:00+00:00"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("away", "back"), [(PauseNode(2), ResumeNode(2)), (CrashNode(2), PowerOnNode(2))])
 def test_a_migration_to_a_node_that_has_just_returned_has_its_forecast(followed, away, back):
     followed.simulated.apply(away)
@@ -195,7 +195,7 @@ def test_a_migration_to_a_node_that_has_just_returned_has_its_forecast(followed,
     assert {job.forecast is not None for job in jobs if job.kind.is_migration} == {True}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_recorded_past_has_no_demand_for_processors_and_disks(followed):
     followed.read(10)
     figures = followed.session.vm_figures(0, 0, 2**62).result()
@@ -211,8 +211,8 @@ def test_verdicts_do_not_keep_the_load_curves_of_all_earlier_readings(followed, 
     assert usual_peak.hourly.cache_info().currsize < 100
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("has_request", [False, pytest.param(True, marks=pytest.mark.thorough)])
+@pytest.mark.slow
+@pytest.mark.parametrize("has_request", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_continued_outage_is_told_apart_from_the_real_one_and_is_saved(followed, tmp_path, has_request):
     followed.simulated.apply(CrashNode(2))
     followed.read(8)

@@ -36,7 +36,7 @@ def recording(tmp_path: Path) -> Path:
     return tmp_path / NAME
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_report_tells_nothing_again(recording: Path) -> None:
     told = load_readers(recording)[ADDRESS_KEY]
     morning = morning_of(str(recording), lambda _: None)
@@ -81,7 +81,7 @@ def test_end_of_an_outage_that_was_open_is_still_told(tmp_path: Path) -> None:
     assert (news.incidents, len(news.ended_incidents), news.is_read_again) == ([], 1, True)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_night_goes_on_where_it_stood(recording: Path) -> None:
     """NODE1 is done, and NODE2 has just gone down for its restart."""
     record = Lab.new(nodes=3, vms=3, memory="256 GB", platform="2022", storage="san").world.cluster.record()

@@ -55,7 +55,7 @@ def followed(cluster, path):
         yield session
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_second_visit_reads_on_where_the_recording_ends(cluster, tmp_path) -> None:
     path = tmp_path / "night.hvrec"
     cluster.wmi.events[SYSTEM] = [LOST]
@@ -71,7 +71,7 @@ def test_second_visit_reads_on_where_the_recording_ends(cluster, tmp_path) -> No
     assert set(read_recording(path).record.readings.logs()) == known
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_followed_cluster_its_recording_and_its_lab_know_an_error_with_its_message(cluster, tmp_path) -> None:
     path = tmp_path / "night.hvrec"
     error = WindowsEvent(1, cluster.simulated.now_ms - 120_000, EventProvider.CLUSTER, 9999, level=2, message="Odd")
@@ -103,7 +103,7 @@ def test_quiet_node_is_read_rarely_and_one_that_is_back_soon(cluster) -> None:
     assert delivered(cluster) == [LOST]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_log_that_hangs_holds_up_no_reading_and_no_other_node(cluster) -> None:
     cluster.delay_ms = lambda question: inf if (question.computer, question.part) == ("HV01", Part.EVENTS) else 0
     cluster.wmi.events[SYSTEM] = [LOST]
@@ -130,7 +130,7 @@ def test_clock_of_a_node_is_compared_with_that_of_the_recording() -> None:
     assert excerpt.until_ms - excerpt.clock_ahead_ms == reading.time_ms > START_MS + HOUR_MS
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_events_outlast_thinning_damage_and_repair(tmp_path) -> None:
     path, origin = tmp_path / "long.hvrec", ReadingOrigin("A")
     with RecordingWriter.open(path, origin) as recorder:
@@ -144,7 +144,7 @@ def test_events_outlast_thinning_damage_and_repair(tmp_path) -> None:
         assert recording.log_excerpts() == minute(0, LOST).excerpts
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_of_a_moment_has_the_logs_up_to_that_moment(tmp_path) -> None:
     night = FollowedNight(tmp_path / "night.hvrec", has_logs=True)
     with closing(night.session) as session:

@@ -66,8 +66,7 @@ def followed(tmp_path):
     started.session.close()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
+@pytest.mark.slow
 def test_the_frames_and_the_recording_follow_a_migration_a_drain_and_a_crash(followed, tmp_path):
     simulated, seen = followed.source.simulated, {}
     truth = simulated.world.cluster
@@ -97,7 +96,7 @@ def test_the_frames_and_the_recording_follow_a_migration_a_drain_and_a_crash(fol
         replay.session.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_readings_go_on_while_the_past_is_shown(followed):
     then_ns, then = followed.time_ns, states(followed.cluster)
     followed.read()
@@ -114,7 +113,7 @@ def test_readings_go_on_while_the_past_is_shown(followed):
     assert followed.session.memory_by_vm(1, 0, followed.time_ns).result().assigned_bytes.sum() > 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_verdict_is_unknown_while_a_node_or_the_connection_is_silent(followed):
     def verdict():
         health = followed.health()
@@ -139,7 +138,7 @@ def test_the_verdict_is_unknown_while_a_node_or_the_connection_is_silent(followe
     assert from_ns < lost_ns < to_ns
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_nothing_is_sent_and_a_lab_of_the_moment_takes_the_request(followed, tmp_path):
     followed.source.simulated.apply(DrainNode(3))
     followed.read(2)

@@ -216,8 +216,7 @@ def test_a_new_vm_is_shown_at_once_and_asks_for_one_full_reading(watched):
     assert sorted(watched.mirror.vms) == [1, 2, 3]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_objects_keep_their_ids_and_all_that_refers_to_them(seed, tmp_path):
     record = read_inventory(write_readings(seed, tmp_path)[0]).record

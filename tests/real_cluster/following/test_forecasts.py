@@ -21,6 +21,8 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 
 class Followed:
     """The practice cluster, whose true speeds the session doesn't know."""
@@ -80,7 +82,6 @@ def error_of(outcome):
     return abs(outcome.forecast.seconds / ((outcome.time_ms - outcome.started_ms) / 1000) - 1.0)
 
 
-@pytest.mark.thorough
 def test_nothing_of_the_result_enters_a_forecast(follow):
     def otherwise(reading):
         (job,) = reading.jobs
@@ -102,7 +103,6 @@ def test_nothing_of_the_result_enters_a_forecast(follow):
     assert 0.05 < error_of(outcomes[0]) < 0.3
 
 
-@pytest.mark.thorough
 def test_work_without_a_reading_shortly_before_it_has_no_forecast(follow):
     simulated = SimulatedCluster(practice_record())
     earlier = follow(None, simulated)
@@ -116,7 +116,6 @@ def test_work_without_a_reading_shortly_before_it_has_no_forecast(follow):
     assert [each.forecast for each in earlier.finish(10)] == [None]
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("later_seconds", [0, 6])
 def test_a_forecast_knows_the_migrations_that_share_its_link(follow, later_seconds):
     record = practice_record()
@@ -135,8 +134,6 @@ def test_a_forecast_knows_the_migrations_that_share_its_link(follow, later_secon
     assert error_of(shared) < 0.15
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("5")
 @pytest.mark.parametrize("step_seconds", [1, 5])
 def test_the_passes_from_counters_are_those_of_the_simulation(follow, step_seconds):
     followed = follow()
@@ -162,7 +159,6 @@ def test_the_passes_from_counters_are_those_of_the_simulation(follow, step_secon
     assert abs(expected[-1] - outcome.seconds) < abs(outcome.forecast.seconds - outcome.seconds) / 2
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("step_seconds", [5, 100])
 def test_a_drain_and_each_of_its_migrations_has_a_forecast(follow, step_seconds):
     followed = follow()
@@ -177,7 +173,6 @@ def test_a_drain_and_each_of_its_migrations_has_a_forecast(follow, step_seconds)
     assert "Forecast: " in followed.record.operations.ended[0].message
 
 
-@pytest.mark.thorough
 def test_results_calibrate_later_forecasts_and_are_kept(follow, tmp_path):
     followed = follow(tmp_path / "practice.hvrec")
 
@@ -206,7 +201,6 @@ def test_results_calibrate_later_forecasts_and_are_kept(follow, tmp_path):
     assert [job.outcome.forecast for job in restarted.jobs] == [each.forecast for each in (*before, *after)]
 
 
-@pytest.mark.extended
 def test_without_a_recording_a_full_reading_keeps_the_results(follow):
     followed = follow()
     followed.migrate("DC01")
@@ -217,7 +211,6 @@ def test_without_a_recording_a_full_reading_keeps_the_results(follow):
     assert len(followed.record.past_migrations.migrations) == 1
 
 
-@pytest.mark.thorough
 def test_the_past_has_the_forecast_and_only_what_was_measured_by_then(follow, tmp_path):
     followed = follow(tmp_path / "practice.hvrec")
     followed.migrate("SQL01")
@@ -234,7 +227,6 @@ def test_the_past_has_the_forecast_and_only_what_was_measured_by_then(follow, tm
         assert replace(outcome, points=outcome.points[:-1]) == replace(then.outcome, points=then.outcome.points[:-1])
 
 
-@pytest.mark.extended
 def test_readings_go_on_while_a_forecast_is_calculated(monkeypatch):
     source, updates, may_end, arrived = (
         SteppedSource(SimulatedCluster(practice_record())),
@@ -268,7 +260,6 @@ def test_readings_go_on_while_a_forecast_is_calculated(monkeypatch):
         session.close()
 
 
-@pytest.mark.thorough
 def test_a_storage_migration_that_was_seen_gives_the_speed_of_the_storage(follow):
     followed = follow()
     vm = next(vm for vm in followed.simulated.world.cluster.vms.values() if vm.name == "APP01")

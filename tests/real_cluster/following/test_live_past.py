@@ -18,7 +18,7 @@ from hvgui.requests.health.risks import accept
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from tests.harness.real_cluster.mornings import LoggedSource, few_vms
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def left_off(report: HealthReport) -> list[tuple[str, bool]]:

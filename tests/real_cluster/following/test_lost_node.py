@@ -24,7 +24,7 @@ def crashed(tmp_path):
         yield followed
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_witness_loses_its_vote_with_the_fourth_node(crashed):
     assert str(quorum_status(crashed.read()).tally).startswith("5 of 5")
     assert quorum_status(crashed.read(3, seconds=20)).tally == quorum_status(crashed.truth).tally
@@ -37,7 +37,7 @@ def test_remedy_stops_blaming_rights_when_the_cluster_has_lost_the_node_too(cras
         assert advice in gap_remedy(shown, silence)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_recorded_memory_has_the_vms_that_have_left_and_ends_with_the_last_answer(crashed):
     lost = set(crashed.read().vms_on(2))
     assert not crashed.read(10, seconds=30).vms_on(2)
@@ -47,7 +47,7 @@ def test_recorded_memory_has_the_vms_that_have_left_and_ends_with_the_last_answe
     assert np.isnan(memory.assigned_bytes[-11:]).all()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_isolation_begins_when_the_cluster_reports_it(tmp_path):
     night = FollowedNight(tmp_path / "night.hvrec", has_logs=False)
     with closing(night.session):

@@ -72,7 +72,7 @@ def nodes_with_settings(cluster: Cluster) -> set[str]:
     return {cluster.nodes[vm.owner].name for vm in cluster.vms.values() if vm.disks}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_states_come_first_and_no_verdict_before_the_last_node(connect) -> None:
     followed = connect()
     partial = [followed.read()]
@@ -93,7 +93,7 @@ def test_states_come_first_and_no_verdict_before_the_last_node(connect) -> None:
     assert not any(update.events or update.needs_full_reading for update in followed.updates)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_light_readings_take_the_place_of_the_sample(connect) -> None:
     followed = connect()
     followed.read()
@@ -125,7 +125,7 @@ def test_cluster_whose_nodes_list_no_vms_is_not_shown_empty(connect) -> None:
     assert {len(update.record.vms) for update in followed.updates} == {len(RECORD.vms)}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_recorded_settings_are_shown_but_not_trusted_until_they_are_read_again(connect, tmp_path: Path) -> None:
     earlier = connect(is_slow=False)
     earlier.read()
@@ -141,7 +141,7 @@ def test_recorded_settings_are_shown_but_not_trusted_until_they_are_read_again(c
     assert any("TEST" in event.message for event in followed.updates[-1].events)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_steps_vm_is_read_alone_and_an_older_full_reading_does_not_undo_it(connect) -> None:
     followed = connect()
     followed.read()
@@ -159,7 +159,7 @@ def test_steps_vm_is_read_alone_and_an_older_full_reading_does_not_undo_it(conne
     assert follower.read_fully_ms < changed_ms < follower.read_vm_ms("HV03", TEST.guid.lower())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_that_its_node_no_longer_has_is_left_to_a_full_reading(connect) -> None:
     followed = connect(is_slow=False)
     followed.read()
@@ -171,7 +171,7 @@ def test_vm_that_its_node_no_longer_has_is_left_to_a_full_reading(connect) -> No
     assert [bool(options.only_vms) for _, _, options in followed.real.collected] == [False, True, False]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_new_role_is_read_alone(connect) -> None:
     followed, guid = connect(is_slow=False), "12345678-0000-4000-8000-000000000001"
     followed.read()
@@ -182,7 +182,7 @@ def test_new_role_is_read_alone(connect) -> None:
     assert doubts(cluster, Question.FAILOVER) == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_later_reading_that_stalls_delivers_the_nodes_that_have_answered(connect) -> None:
     followed = connect(is_slow=False)
     followed.read(7)
@@ -195,7 +195,7 @@ def test_later_reading_that_stalls_delivers_the_nodes_that_have_answered(connect
     assert (followed.startup_bytes_after(1), followed.startup_bytes_after(4)) == (4 * GIB, 6 * GIB)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_failure_of_the_collector_is_told_until_it_succeeds(connect, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(*_: object) -> bytes:
         raise InventoryError("RPC is blocked.")
@@ -212,7 +212,7 @@ def test_failure_of_the_collector_is_told_until_it_succeeds(connect, monkeypatch
     assert followed.session.following.why_settings_unread == ""
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_guests_are_read_without_jitter_and_their_addresses_are_anonymized(connect, tmp_path: Path) -> None:
     followed = connect(is_slow=False)
     followed.real.garble = lambda ask, line: line.replace(b"fe80", b"<b>secret fe80")

@@ -59,7 +59,7 @@ def path(tmp_path):
     return tmp_path / "office.hvrec"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(short_or_long(6, 200)))
 def test_jumps_during_and_between_runs_lose_no_reading_and_change_no_time(path, seed):
     chance, clock_said_ms = random.Random(seed), []
@@ -86,7 +86,7 @@ def test_jumps_during_and_between_runs_lose_no_reading_and_change_no_time(path, 
         assert recording.full_reading_at(2**60).time_ms == recording.last_ms
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drain_and_its_migrations_take_as_long_as_without_a_jump(tmp_path):
     def durations_ms(jump_ms, *, is_steady):
         path = tmp_path / f"{jump_ms}.hvrec"

@@ -109,7 +109,7 @@ def read(script, events, *known, log=WindowsLog.SYSTEM, **settings) -> LogExcerp
     return next(excerpt for excerpt in watch.pop_excerpts() if excerpt.log is log)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 class TestInPowerShell:
     def test_events_are_read_although_windows_cannot_build_their_texts(self, script) -> None:

@@ -63,7 +63,7 @@ def test_cluster_that_refuses_is_left_alone_until_the_user_asks(cluster: Scripte
     assert refusals(cluster)[-1] == ""
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_that_refuses_is_asked_nothing_while_the_others_are_followed(cluster: ScriptedCluster) -> None:
     cluster.wmi.failures = {("HV03", ""): REFUSALS["access denied"]}
     cluster.pass_seconds(6)
@@ -82,7 +82,7 @@ def test_node_that_refuses_is_asked_nothing_while_the_others_are_followed(cluste
     assert len(cluster.collected) == 1, "The user has asked for the step that waits for it."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_collector_that_was_refused_is_not_run_again(cluster: ScriptedCluster, monkeypatch) -> None:
     runs = []
 

@@ -91,7 +91,7 @@ def test_loads_are_those_of_the_simulation_although_counters_wrap(cluster: Scrip
         np.testing.assert_allclose(getattr(reading.loads, name), expected, 0.02, tolerance, err_msg=name)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drain_is_never_an_outage_and_each_job_has_its_true_times_and_one_blackout(cluster: ScriptedCluster) -> None:
     cluster.start()
     cluster.simulated.apply(DrainNode(HV02))
@@ -136,7 +136,7 @@ def test_job_other_than_a_migration_gets_its_vm(cluster: ScriptedCluster) -> Non
     assert (job.kind, job.vm, job.state) == (TaskKind.SHUT_DOWN, vm.guid.lower(), TaskState.SUCCEEDED)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_crash_of_the_node_with_the_clusters_name_leaves_no_gap(cluster: ScriptedCluster) -> None:
     cluster.start()
     cluster.simulated.apply(CrashNode(HV01))
@@ -224,7 +224,7 @@ def test_node_is_silent_while_its_answer_is_overdue_and_another_answers_for_the_
     assert_true(cluster, cluster.read())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_full_readings_are_hourly_or_on_request_with_history_once_a_day(cluster: ScriptedCluster) -> None:
     cluster.start()
     for _ in range(45):
@@ -350,7 +350,7 @@ def fail_to_collect(*_: object) -> bytes:
     raise obstacle_error("practice", ReadingObstacle.NO_TOOLS)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_light_readings_go_on_when_a_later_full_one_fails(cluster: ScriptedCluster, monkeypatch) -> None:
     cluster.start()
     monkeypatch.setattr(cluster, "collect", fail_to_collect)

@@ -113,7 +113,7 @@ def test_vms_stay_and_nothing_counts_as_read_after_a_change(tmp_path, tables):
     assert not last.reading.cluster_answers or last.reading.nodes[0].silence
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 @pytest.mark.parametrize(("name", "inventory"), [("localhost", desktop), ("mill-hv1.millbrook.example", server)])
 def test_real_scripts_check_this_computer_without_winrm(tmp_path, monkeypatch, name, inventory):

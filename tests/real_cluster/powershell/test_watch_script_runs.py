@@ -27,7 +27,7 @@ from tests.harness.real_cluster.scripted_cluster import (
 )
 from tests.harness.real_cluster.simulated_wmi import DENIED, SimulatedWmi
 
-pytestmark = needs_powershell
+pytestmark = [pytest.mark.slow, needs_powershell]
 
 
 @pytest.fixture(scope="module")
@@ -61,7 +61,6 @@ def test_empty_log_is_told_from_one_that_refuses(script: RealScript) -> None:
     assert (empty["rows"], closed["failures"]) == ({"Blackouts": []}, {"Blackouts": DENIED})
 
 
-@pytest.mark.thorough
 def test_log_that_breaks_is_given_up_and_fails_its_query(script: RealScript) -> None:
     blackout = {"TimeCreated": 1_000, "VmId": "a", "Seconds": "0.5"}
     event = {"RecordId": 1, "TimeCreated": "2999-01-01T00:00:00Z", "ProviderName": "EventLog", "Id": 6008}
@@ -76,7 +75,6 @@ def test_log_that_breaks_is_given_up_and_fails_its_query(script: RealScript) -> 
     assert [log["LogName"] == "System" for log in events["rows"]["Logs"]] == [False] * 3
 
 
-@pytest.mark.thorough
 def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
     record = small_record()
     simulated = SimulatedCluster(record)
@@ -109,7 +107,6 @@ def test_names_in_any_language_come_as_ascii(script: RealScript) -> None:
     assert json.loads(line)["rows"]["Summaries"][0]["ElementName"] == name
 
 
-@pytest.mark.thorough
 def test_number_of_queries_does_not_depend_on_the_number_of_vms(script: RealScript) -> None:
     parts = (Part.CLUSTER, Part.STATES, Part.JOB_OWNERS, Part.LOADS, Part.TRAFFIC)
     for node, count in (("SMALL", 1), ("LARGE", 40)):
@@ -130,7 +127,6 @@ def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
     assert json.loads(script.next_line())["rows"] == {"JobOwners": [{"Name": "late"}]}
 
 
-@pytest.mark.thorough
 def test_script_ends_with_its_input_although_a_query_hangs(tmp_path: Path) -> None:
     (tmp_path / "STUCK.hangs").touch()
     command = [*mock_powershell(tmp_path), "-InputFormat", "None", "-File", str(SCRIPT)]

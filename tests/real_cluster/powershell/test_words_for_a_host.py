@@ -53,7 +53,7 @@ def started(host: ScriptedCluster, seconds: int = 8) -> ScriptedCluster:
     return host
 
 
-@pytest.mark.quick_cases("localhost-80041003")
+@pytest.mark.slow(but=["localhost-80041003"])
 @pytest.mark.parametrize("error", [*ERRORS, "80041001"])
 @pytest.mark.parametrize("name", NAMES)
 def test_failed_query_is_told_in_the_words_of_a_host(name: str, error: str) -> None:
@@ -62,7 +62,7 @@ def test_failed_query_is_told_in_the_words_of_a_host(name: str, error: str) -> N
         assert wrong_sentences(started(scripted_host(name, **{wmi_class: failure})), name) == [], wmi_class
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [*ERRORS, "80041001"])
 @pytest.mark.parametrize("name", NAMES)
 def test_queries_that_begin_to_fail_are_told_in_the_words_of_a_host(name: str, error: str) -> None:

@@ -64,7 +64,7 @@ def test_first_migration_comes_soon_and_differs_from_its_forecast(tmp_path: Path
     assert 1.03 < job.elapsed_ms / lab.light_reading().jobs[0].elapsed_ms < 1.3
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_round_shows_everything_and_leaves_the_cluster_as_it_was() -> None:
     simulated = SimulatedCluster(practice_record(), PRACTICE_SEED)
     program, at_first = PracticeProgram(simulated, PRACTICE_SEED), configuration(simulated.world.cluster)
@@ -83,7 +83,7 @@ def test_round_shows_everything_and_leaves_the_cluster_as_it_was() -> None:
     assert seen >= {(NodeState.PAUSED, DrainState.COMPLETED, True), (NodeState.UP, DrainState.NONE, False)}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_program_goes_on_when_its_vms_and_nodes_are_taken_away() -> None:
     simulated = SimulatedCluster(practice_record())
     program, cluster = PracticeProgram(simulated, 1), simulated.world.cluster

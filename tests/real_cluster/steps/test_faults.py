@@ -8,9 +8,9 @@ import pytest
 from tests.harness.real_cluster.faulty_steps import drawn, outcome_of
 from tests.harness.real_cluster.scripted_steps import ImitatedStepScript
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0", "1", "2")
+
 @pytest.mark.parametrize("seed", range(22))
 def test_a_step_runs_at_most_once_on_its_own_vm_and_is_recorded_as_it_has_ended(seed, tmp_path):
     assert outcome_of(drawn(seed), ImitatedStepScript(), tmp_path / "cluster.hvrec")[1] == [], drawn(seed)

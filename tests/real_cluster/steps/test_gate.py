@@ -88,7 +88,7 @@ def proposed(carried, kind):
     return carried.prepare(carried.ready_for(kind))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_proposal_counts_the_migrations_that_its_forecast_leaves_out(carried):
     alone = proposed(carried, "live migrate")
     cluster = carried.simulated.world.cluster
@@ -101,8 +101,7 @@ def test_proposal_counts_the_migrations_that_its_forecast_leaves_out(carried):
     assert beside.checked != alone.checked
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("live migrate", "add disk", "import", "memory")
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_step_is_done_when_a_reading_shows_it(carried, kind):
     proposal = proposed(carried, kind)
@@ -169,7 +168,7 @@ def test_other_requests_stay_runbooks(carried):
         carried.prepare(SetIntegrationServices(0))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nothing_is_prepared_in_the_past_or_without_the_answers_to_its_questions(carried, monkeypatch):
     answer = carried.gate.prepare(request_of("import", carried.cluster), dict.fromkeys(VALUES, " "))
     carried.session.work()
@@ -220,7 +219,7 @@ def test_a_forecast_holds_for_two_minutes_and_a_reading_for_twenty_seconds(carri
     assert carried.send(proposal) == proposal.id
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_what_is_taken_back_or_overtaken_isnt_sent(carried):
     answers = [carried.gate.prepare(request_of(kind, carried.cluster)) for kind in ("start", "shut down", "memory")]
     answers[2].cancel()
@@ -265,7 +264,7 @@ def test_a_proposal_is_sent_once(connect):
     assert sender.sent == [proposal.id]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "second", "waits"),
     [
@@ -290,7 +289,7 @@ def test_an_object_takes_one_step_at_a_time(connect, first, second, waits):
         carried.prepare(request_of(second, carried.cluster) if isinstance(second, str) else second)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_vm_takes_no_step_while_its_import_is_open(connect):
     carried = connect(Held())
     asked = request_of("import", carried.cluster)
@@ -319,7 +318,7 @@ def test_a_cancellation_that_loses_the_race_says_so(connect):
     assert carried.settle().result == "It came too late: the move had already ended. Error 5023."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_migration_fails_with_the_reason_of_its_own_job(connect):
     carried = connect(sender := Held())
     proposal = proposed(carried, "live migrate")
@@ -341,7 +340,7 @@ def test_a_migration_fails_with_the_reason_of_its_own_job(connect):
     assert (end.cause, end.error, end.output) == (StepCause.ERROR, "See the log. No room.", "Output")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "node", "cause"), [("live migrate", 0, "vm failed"), ("shut down", 1, "confirmed")])
 def test_only_the_failure_of_its_own_vm_ends_a_step(carried, kind, node, cause):
     carried.send(proposed(carried, kind))
@@ -350,7 +349,7 @@ def test_only_the_failure_of_its_own_vm_ends_a_step(carried, kind, node, cause):
     assert carried.settle().end.cause is StepCause(cause)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_failover_to_the_target_isnt_a_migration_however_long_the_script_runs(connect):
     carried = connect(sender := Held())
     step_id = carried.send(proposed(carried, "live migrate"))
@@ -360,7 +359,7 @@ def test_a_failover_to_the_target_isnt_a_migration_however_long_the_script_runs(
     assert carried.settle().end.cause is StepCause.VM_FAILED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_step_is_unknown_while_its_node_is_silent(carried):
     carried.send(proposed(carried, "shut down"))
     carried.simulated.silence("HV01")
@@ -371,7 +370,7 @@ def test_a_step_is_unknown_while_its_node_is_silent(carried):
     assert len(carried.session.past.steps()) == 4
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("end", "first", "last", "full_readings"),
     [
@@ -390,7 +389,7 @@ def test_a_script_alone_makes_nothing_done(connect, end, first, last, full_readi
     assert carried.prepare(TakeSnapshot(1, CHECKPOINT_NAME)).goal.facts[0].part == CHECKPOINT_NAME
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("result", "said"),
     [
@@ -411,14 +410,14 @@ def test_a_step_that_waits_for_the_settings_says_so_and_asks_for_them(connect, r
         proposed(carried, "shut down")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_checkpoint_without_a_name_gets_one_that_a_reading_finds(connect):
     vms = tuple(replace(vm, name="N" * 100) for vm in RECORD.vms)
     carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=vms)))
     assert carried.prepare(TakeSnapshot(1, " ")).goal.facts[0].part == f"{'N' * 60} - 2026-11-02 09:00:00"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_practice_cluster_that_has_started_over_confirms_no_earlier_step(connect):
     carried = connect(Held())
     carried.send(proposed(carried, "start"))
@@ -431,7 +430,7 @@ def test_a_practice_cluster_that_has_started_over_confirms_no_earlier_step(conne
     assert "started over" in step.result
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_next_hvgui_waits_for_a_script_that_is_still_running(connect):
     carried = connect(Held())
     step_id = carried.send(proposed(carried, "drain"))
@@ -450,7 +449,7 @@ def test_the_next_hvgui_waits_for_a_script_that_is_still_running(connect):
     assert third.prepare(ResumeNode(2)).checked == "HV03 answers."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_preview_is_made_while_read_only_and_can_never_be_sent(carried):
     carried.gate.forbid()
     answer = carried.gate.preview(request_of("shut down", carried.cluster))
@@ -468,7 +467,7 @@ def test_nothing_is_proposed_before_the_nodes_of_a_step_have_been_read(carried, 
         proposed(carried, "live migrate")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_finished_step_asks_for_its_vm_alone_wherever_that_is(connect, monkeypatch):
     carried, asked = connect(sender := Held()), []
     proposal = proposed(carried, "memory")
@@ -486,7 +485,7 @@ def test_a_finished_step_asks_for_its_vm_alone_wherever_that_is(connect, monkeyp
 SEVERAL = tuple(LiveMigrate(vm, 1, queue=True) for vm in (0, 1, 2))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_several_migrations_are_each_recorded_and_settled_by_themselves(connect):
     carried = connect(sender := Held())
     carried.send(carried.prepare(SEVERAL))
@@ -499,7 +498,7 @@ def test_several_migrations_are_each_recorded_and_settled_by_themselves(connect)
     assert [step.state.value for step in carried.gate.steps] == ["failed", "done", "done"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_none_of_several_is_sent_if_the_last_has_changed_or_is_busy(connect):
     carried = connect(sender := Held())
     proposal = carried.prepare(SEVERAL)
@@ -513,7 +512,7 @@ def test_none_of_several_is_sent_if_the_last_has_changed_or_is_busy(connect):
     assert sender.sent == [step_id]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_none_of_several_is_sent_unless_all_are_on_the_disk(carried, monkeypatch):
     proposal = carried.prepare(SEVERAL)
     monkeypatch.setattr(carried.session.live, "record_step", lambda record: "Full." * (record.id != proposal.id))
@@ -525,7 +524,7 @@ def test_none_of_several_is_sent_unless_all_are_on_the_disk(carried, monkeypatch
 # Changes since the forecast
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["live migrate", "checkpoint", "drain"])
 def test_a_harmless_change_doesnt_refuse_a_step(carried, kind):
     proposal = proposed(carried, kind)
@@ -560,7 +559,7 @@ def test_a_second_forecast_sends_nothing_that_is_worse_or_no_longer_allowed(carr
 # Drains
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("is_own", [True, False])
 def test_a_drain_is_stopped_with_a_warning_if_it_is_somebody_elses(carried, is_own):
     if is_own:
@@ -577,7 +576,7 @@ def test_a_drain_is_stopped_with_a_warning_if_it_is_somebody_elses(carried, is_o
     assert carried.gate.steps[0].is_canceled is is_own
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("drained_by", ["user", "another", "user and then another"])
 def test_resuming_a_drained_node_warns_unless_the_user_has_drained_it(carried, drained_by):
     if drained_by != "another":
@@ -595,7 +594,7 @@ def test_resuming_a_drained_node_warns_unless_the_user_has_drained_it(carried, d
     assert any("didn't see you drain HV01" in remark for remark in remarks) is (drained_by != "user")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_drain_that_was_refused_doesnt_make_somebody_elses_the_users_own(connect):
     carried = connect(sender := Held())
     step_id = carried.send(carried.prepare(DrainNode(0)))
@@ -605,7 +604,7 @@ def test_a_drain_that_was_refused_doesnt_make_somebody_elses_the_users_own(conne
     assert "you didn't start" in carried.prepare(ResumeNode(0)).step.remarks[0]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_drain_that_ends_before_the_next_reading_is_the_users_own(connect):
     vms = tuple(replace(vm, owner=1) if vm.owner == 0 else vm for vm in RECORD.vms)
     carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=vms)))
@@ -615,7 +614,7 @@ def test_a_drain_that_ends_before_the_next_reading_is_the_users_own(connect):
     assert carried.prepare(ResumeNode(0)).step.remarks == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("unread_seconds", "saved", "words"), [(5, {2}, "will be saved"), (600, {0, 2}, "may be saved")]
 )
@@ -632,7 +631,7 @@ def test_a_failback_names_the_vms_that_it_saves(connect, unread_seconds, saved, 
     assert carried.prepare(ResumeNode(2)).step.remarks == (foreign_drain,)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("has_seen_drain", [True, False])
 def test_a_failback_knows_the_vms_that_it_saw_leave(connect, has_seen_drain):
     carried = connect()
@@ -671,7 +670,7 @@ def test_a_shutdown_is_named_as_hvguis_own_only_if_it_was(connect, is_own):
 # Answers, and steps without an end
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_hung_step_becomes_unknown_and_frees_its_vm_once_it_cant_begin_anymore(connect):
     carried = connect(sender := Held())
     step_id = carried.send(proposed(carried, "shut down"))
@@ -688,7 +687,7 @@ def test_a_hung_step_becomes_unknown_and_frees_its_vm_once_it_cant_begin_anymore
     assert (carried.prepare(StartVm(1)).step.remarks, sender.sent) == ((), [step_id])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_an_answer_that_arrives_while_hvgui_closes_is_kept(connect):
     carried = connect(sender := Held())
     step_id = carried.send(proposed(carried, "checkpoint"))
@@ -699,7 +698,7 @@ def test_an_answer_that_arrives_while_hvgui_closes_is_kept(connect):
     assert again.settle().result.startswith("Windows reported an error. The VSS writer failed.")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_several_migrations_are_canceled_with_one_confirmation(connect):
     carried = connect(simulated=SimulatedCluster(replace(RECORD, migration=replace(RECORD.migration, simultaneous=2))))
     carried.send(carried.prepare(SEVERAL))

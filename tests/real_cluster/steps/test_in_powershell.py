@@ -33,7 +33,7 @@ from tests.harness.real_cluster.faulty_steps import is_done, others_of
 from tests.harness.real_cluster.scripted_steps import RealStepScript, ScriptedSender
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
-pytestmark = pytest.mark.skipif(not PWSH, reason=WHY_NOT)
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not PWSH, reason=WHY_NOT)]
 
 
 @pytest.fixture(scope="module")
@@ -57,7 +57,6 @@ def carried(script, tmp_path):
 
 
 # The stories carry out the other kinds. These find a VM in different ways, or have a user's text.
-@pytest.mark.thorough
 @pytest.mark.parametrize("kind", ["live migrate", "cancel migration", "shut down", "checkpoint", "add disk", "import"])
 def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
     proposal = carried.prepare(carried.ready_for(kind))
@@ -69,14 +68,12 @@ def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
     assert others.items() <= others_of("import" if kind == "start" else kind, carried.simulated.world.cluster).items()
 
 
-@pytest.mark.thorough
 def test_script_times_a_fixed_disk(carried):
     carried.send(carried.prepare(AddDisks(1, (NewDisk(DiskKind.FIXED, "data", 2 * GIB, volume=0),))))
     end = carried.settle().end
     assert [end.timed_job] == list(timed_jobs_in(end.output))
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("kind", "unseen", "reason"),
     [
@@ -97,7 +94,6 @@ def test_a_change_that_no_reading_has_seen_keeps_the_command_unsent(carried, scr
     assert (end.cause, reason in end.error, script.commands) == (StepCause.NOT_SENT, True, [])
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("kind", "quirks", "cause", "error"),
     [
@@ -114,7 +110,6 @@ def test_a_step_that_goes_wrong_says_why(carried, script, kind, quirks, cause, e
     assert (end.cause, end.error) == (cause, error)
 
 
-@pytest.mark.thorough
 def test_no_reason_advises_a_parameter_of_runbooks(carried, script):
     proposal, script.quirks = carried.prepare(DrainNode(2)), {"breaks": TWIN_NAME}
     result = script_result(script.run(proposal, proposal.request, carried.simulated.world.cluster, None).output, 1)
@@ -122,7 +117,6 @@ def test_no_reason_advises_a_parameter_of_runbooks(carried, script):
     assert result.error == f"{TWIN_NAME} (2) should be online but is Failed. Start it."
 
 
-@pytest.mark.extended
 def test_a_script_that_begins_too_late_sends_nothing(carried, script):
     script.send_by_ms = 0
     carried.send(carried.prepare(carried.ready_for("shut down")))
@@ -132,7 +126,6 @@ def test_a_script_that_begins_too_late_sends_nothing(carried, script):
     )
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
@@ -151,7 +144,6 @@ def test_a_script_refuses_at_once_and_no_name_can_speak_for_it(carried, script, 
     assert "Waiting" not in output
 
 
-@pytest.mark.thorough
 def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
     source = SteppedSource(SimulatedCluster(pool_record(3, vms=3)))
     carried = CarriedCluster(tmp_path / "pool.hvrec", source, ScriptedSender(source, script))
@@ -165,7 +157,6 @@ def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
     assert "Clear-StorageMaintenance" in carried.gate.steps[1].sent.commands
 
 
-@pytest.mark.thorough
 def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monkeypatch):
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
@@ -191,7 +182,6 @@ def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monk
         ("$Real.vmType.MoveTypeThreshold = 3001", "", ScriptEnd.REFUSED, "would be saved"),
     ],
 )
-@pytest.mark.thorough
 def test_a_drain_minds_its_own_vms_and_no_others(carried, script, before, during, end, reason):
     proposal, cluster = carried.prepare(DrainNode(2)), carried.simulated.world.cluster
     step = replace(proposal.step, before=(before, *proposal.step.before), run=(*proposal.step.run, during))
@@ -201,7 +191,6 @@ def test_a_drain_minds_its_own_vms_and_no_others(carried, script, before, during
     assert (result.end, reason in result.error, "Waiting" in output) == (end, True, False), output
 
 
-@pytest.mark.thorough
 def test_a_failed_vm_is_started(script, tmp_path):
     record = twin_record()
     failed = replace(record.vms[0], state=VmState.CRITICAL, is_failed=True, failed_ns=0, assigned_bytes=0)
@@ -213,7 +202,6 @@ def test_a_failed_vm_is_started(script, tmp_path):
         assert carried.settle().result == "A poll has confirmed it."
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("kind", ["live migrate", "drain", "memory", "add disk", "import"])
 def test_copied_commands_run_without_hvguis_functions(carried, tmp_path, kind):
     proposal = carried.prepare(carried.ready_for(kind))
@@ -226,7 +214,6 @@ def test_copied_commands_run_without_hvguis_functions(carried, tmp_path, kind):
     assert is_done(kind, carried.simulated.world.cluster)
 
 
-@pytest.mark.thorough
 def test_script_reports_the_codes_and_words_of_inner_exceptions(carried, script):
     proposal = carried.prepare(LiveMigrate(1, 1))
     lines = (

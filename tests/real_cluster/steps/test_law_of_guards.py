@@ -98,7 +98,7 @@ def test_every_kind_has_a_case_or_a_reason():
     assert {*_CASES, *_OTHER_FORMS} == set(Kind)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 @pytest.mark.parametrize("kind", _CASES, ids=lambda kind: kind.value)
 def test_a_confirmed_step_holds_and_all_forms_have_its_guards(kind, mocks, tmp_path):
@@ -133,7 +133,7 @@ def test_a_confirmed_step_holds_and_all_forms_have_its_guards(kind, mocks, tmp_p
         assert len(harsh.applied) == 1, harsh.settle().result
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 @pytest.mark.parametrize("trouble", ["long move", "backup"])
 def test_work_on_the_node_refuses_its_drain_in_the_confirmation_as_in_the_script(trouble, mocks, tmp_path):
@@ -160,7 +160,7 @@ def _finds_users(harsh):
     return harsh.prepare(DeleteSnapshot(vm.id, vm.snapshots[0].id), accepted_keys=keys)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 def test_search_among_400_vms_may_take_long_but_a_gap_in_it_sends_nothing(mocks, tmp_path):
     with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec")) as harsh:
@@ -174,7 +174,7 @@ def test_search_among_400_vms_may_take_long_but_a_gap_in_it_sends_nothing(mocks,
         assert (result.end, result.error) == (ScriptEnd.REFUSED, "The time to send this step is over.")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 def test_move_may_take_a_day_and_its_role_may_name_volumes_with_offsets(mocks, tmp_path):
     with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec")) as harsh:
@@ -183,7 +183,7 @@ def test_move_may_take_a_day_and_its_role_may_name_volumes_with_offsets(mocks, t
         assert script_result(output, 1).end is ScriptEnd.FINISHED
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 def test_failback_that_stalls_is_left_to_the_readings(mocks, tmp_path):
     with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec")) as harsh:

@@ -45,7 +45,7 @@ def series(tmp_path):
 # Rehearsals
 
 
-@pytest.mark.quick_cases("move")
+@pytest.mark.slow(but=["move"])
 @pytest.mark.parametrize("asked", [MOVE, DrainNode(0), (MOVE, LiveMigrate(1, 2))], ids=["move", "drain", "several"])
 def test_budget_only_ends_a_forecast_that_is_not_patient(asked):
     slow_clock = partial(next, itertools.count(step=100))
@@ -62,7 +62,7 @@ def test_trial_goes_beyond_its_horizon_while_there_is_progress(monkeypatch, requ
     assert (trial.ended_ns is not None) is ends
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failback_of_over_a_minute_is_one_step(tmp_path):
     slow = replace(RECORD, links=tuple(replace(link, bytes_per_second=GIGABIT) for link in RECORD.links))
     series = SeriesCluster(tmp_path / "slow.hvrec", slow)
@@ -72,7 +72,7 @@ def test_failback_of_over_a_minute_is_one_step(tmp_path):
     series.carried.session.close()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("reading_seconds", "is_sent"), [(110, True), (125, False)])
 def test_age_of_a_confirmation_leaves_out_its_rehearsals(series, reading_seconds, is_sent):
     carried = series.carried
@@ -94,7 +94,7 @@ def test_age_of_a_confirmation_leaves_out_its_rehearsals(series, reading_seconds
             carried.send(proposal)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_sequence_reports_its_progress_also_within_a_step(series):
     state = saved_world.snapshot(world_of_moment(series.carried.cluster.record(), 0))
     shares = []
@@ -118,7 +118,7 @@ def test_canceled_answer_cancels_its_rehearsal(series):
 # Waiting for the end
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("gains_share", [0.0, 0.01])
 def test_move_is_awaited_while_it_progresses_and_unknown_once_it_stalls(series, monkeypatch, gains_share):
     series.confirm(MOVE)
@@ -137,7 +137,7 @@ def test_move_is_awaited_while_it_progresses_and_unknown_once_it_stalls(series, 
     assert len(series.carried_out) == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("absence", ["asleep", "closed", "stopped waiting"])
 def test_stale_role_is_offered_its_refresh_however_late(series, absence):
     series.confirm(MOVE)
@@ -160,7 +160,7 @@ def test_stale_role_is_offered_its_refresh_however_late(series, absence):
 # What decides a step
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drain_reads_the_cluster_anew(series):
     series.real.put(replace(series.real.gaps, update_run=UpdateRun.FAILED))
     series.simulated.backed_up_vms.add(3)
@@ -171,7 +171,7 @@ def test_drain_reads_the_cluster_anew(series):
     assert [task.kind for task in cluster.tasks.values()] == [TaskKind.STORAGE_MIGRATION]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drain_warns_if_the_user_does_not_wait_for_that_reading(series, monkeypatch):
     monkeypatch.setattr(series.carried.source, "read_fully", lambda **_: None)
     series.poll()
@@ -184,7 +184,7 @@ def test_drain_warns_if_the_user_does_not_wait_for_that_reading(series, monkeypa
     assert [remark.code for remark in answer.result(0).news] == ["not-read-again"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("is_asked_at_once", [True, False])
 def test_backup_that_has_ended_refuses_no_move(series, is_asked_at_once):
     series.simulated.backed_up_vms.add(VM)

@@ -12,6 +12,8 @@ from hvgui.requests.network.cluster_networks import CutLink
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 _TARGET = 1
 
 
@@ -44,7 +46,6 @@ def _migration(carried):
     return carried.prepare(LiveMigrate(carried.cluster.vms_on(0)[0], _TARGET))
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("change", "reason"),
     [(_cut_a_link, "link"), (_keep_the_vms_apart, "other settings"), (_fail_the_query_of_volumes, "unknown")],
@@ -58,7 +59,6 @@ def test_nothing_is_sent_after_bad_news(carried, change, reason):
     assert not carried.applied
 
 
-@pytest.mark.extended
 def test_step_is_sent_after_the_same_settings_were_read_again(carried):
     proposal = _migration(carried)
     carried.source.read_fully()

@@ -37,7 +37,7 @@ def delay_settings(carried, monkeypatch):
     monkeypatch.setattr(carried.source, "read_fully", lambda **_: None)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_revert_has_a_row_for_what_somebody_has_changed_since_the_last_reading(carried):
     carried.simulated.apply(TakeSnapshot(VM, "Base"))
     carried.read(3, seconds=60)
@@ -48,7 +48,7 @@ def test_revert_has_a_row_for_what_somebody_has_changed_since_the_last_reading(c
     assert proposal.news == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_change_warns_if_it_takes_back_what_the_new_reading_has_found(carried):
     old = processors_of(carried.cluster.vms[VM])
     assert carried.simulated.apply(replace(old, scheduling=Scheduling(weight=300))).accepted
@@ -56,7 +56,7 @@ def test_a_change_warns_if_it_takes_back_what_the_new_reading_has_found(carried)
     assert [remark.rating for remark in proposal.news] == [Rating.WARNING]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_handed_over", [False, True])
 def test_the_warning_of_a_change_that_is_taken_back_stays_after_check_again(carried, is_handed_over):
     seen = carried.cluster.vms[VM]
@@ -75,8 +75,7 @@ def test_the_warning_of_a_change_that_is_taken_back_stays_after_check_again(carr
     assert carried.prepare(SetMemory(VM, replace(carried.cluster.vms[VM].memory.settings, weight=9_000))).news == ()
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0-0-True")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changed", "removed", "is_refused"), [(0, 0, True), (1, 0, True), (1, 1, True), (0, 1, False)]
 )
@@ -105,7 +104,7 @@ def test_an_expansion_is_refused_if_another_disk_has_taken_the_place(path, is_re
     assert bool(why_stale([request], {VM: with_disk(path)}, now)) is is_refused
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("step", "rating"), [(TurnOffVm(VM), Rating.WARNING), (PauseVm(VM), Rating.IN_PROGRESS)])
 def test_going_on_without_the_settings_is_a_warning_if_something_can_be_lost(carried, monkeypatch, step, rating):
     delay_settings(carried, monkeypatch)
@@ -119,7 +118,7 @@ def test_going_on_without_the_settings_is_a_warning_if_something_can_be_lost(car
     assert carried.applied == [step]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_reading_that_misses_the_vm_counts_as_none(carried):
     answer = carried.gate.prepare(TurnOffVm(VM))
     carried.session.work()
@@ -132,7 +131,7 @@ def test_a_reading_that_misses_the_vm_counts_as_none(carried):
     assert [remark.rating for remark in answer.result(0).news] == [Rating.WARNING]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [StartVm(STOPPED_VM), LiveMigrate(VM, 1)])
 def test_starts_and_migrations_do_not_wait(carried, monkeypatch, step):
     delay_settings(carried, monkeypatch)

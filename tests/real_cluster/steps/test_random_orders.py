@@ -38,6 +38,8 @@ from tests.harness.real_cluster.powered_cluster import PoweredCluster
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(90 if os.environ.get("HVGUI_TEST_LONG") else 9)
 FINAL_INTERRUPTIONS = ("read only", "restart", "stop waiting")
 """A sequence sends nothing after these."""
@@ -492,7 +494,6 @@ class ColleaguePlay(PartnerPlay):
         self.poll(90)
 
 
-@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_step_follows_a_colleagues_change_and_none_is_carried_out_twice(tmp_path, seed):
     play = ColleaguePlay(tmp_path / "steps.hvrec", 4_000 + seed)
@@ -504,7 +505,6 @@ def test_no_step_follows_a_colleagues_change_and_none_is_carried_out_twice(tmp_p
     assert play.sent_ids or play.refusal_count
 
 
-@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_last_partner_never_stops_unnamed_and_no_vm_stays_off_without_a_message(tmp_path, seed):
     play = PartnerPlay(tmp_path / "steps.hvrec", 3_000 + seed)
@@ -516,7 +516,6 @@ def test_last_partner_never_stops_unnamed_and_no_vm_stays_off_without_a_message(
     assert play.sent_ids
 
 
-@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_steps_in_any_order_are_settled_and_leave_no_vm_off_unnoticed(tmp_path, seed):
     play = Play(tmp_path / "steps.hvrec", seed)
@@ -530,7 +529,6 @@ def test_steps_in_any_order_are_settled_and_leave_no_vm_off_unnoticed(tmp_path, 
         play.carried.session.close()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", SEEDS)
 def test_repeated_sequences_stop_no_vm_while_another_is_absent_unannounced(tmp_path, seed):
     play = Play(tmp_path / "steps.hvrec", 1_000 + seed)
@@ -540,7 +538,6 @@ def test_repeated_sequences_stop_no_vm_while_another_is_absent_unannounced(tmp_p
         play.carried.session.close()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_vm_is_stopped_unannounced_while_a_guest_dies_or_is_restarted_by_somebody_else(tmp_path, seed):
     play = Play(tmp_path / "steps.hvrec", 2_000 + seed)
@@ -551,7 +548,6 @@ def test_no_vm_is_stopped_unannounced_while_a_guest_dies_or_is_restarted_by_some
         play.carried.session.close()
 
 
-@pytest.mark.thorough
 def test_sequence_over_several_vms_and_the_return_from_it_change_only_what_was_confirmed(tmp_path):
     play = Play(tmp_path / "steps.hvrec", 0)
     first, _, last = play.carried.cluster.vms.values()

@@ -118,7 +118,7 @@ def test_a_step_whose_script_cannot_start_names_the_policy(monkeypatch):
     assert "AllSigned" in result.error and "Unblock" not in result.error
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not POWERSHELL, reason=WHY_NOT)
 def test_the_failed_lines_are_found_in_any_language(tmp_path):
     frames = (

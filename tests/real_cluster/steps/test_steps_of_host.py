@@ -26,7 +26,7 @@ from tests.harness.powershell.changing_host import ChangingHost
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
-pytestmark = [needs_powershell, pytest.mark.thorough]
+pytestmark = [needs_powershell, pytest.mark.slow]
 _EXPORT = "D:\\Exports\\TEST1"
 _CHANGES = [
     *("Set-VMMemory", "Start-VM", "Stop-VM", "Checkpoint-VM", "New-VHD", "Add-VMHardDiskDrive"),
@@ -94,7 +94,7 @@ def _script(way, inventory, folder, requests=()):
         ("sent", desktop, ""),
         ("pasted", desktop, ""),
         ("runbook", desktop, ""),
-        pytest.param("sent", server, "ADMIN1", marks=pytest.mark.release),
+        ("sent", server, "ADMIN1"),
     ],
 )
 def test_all_six_steps_run(tmp_path, way, inventory, at):

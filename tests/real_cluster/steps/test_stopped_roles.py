@@ -51,14 +51,14 @@ def test_poll_tells_a_stopped_role_from_a_vm_that_is_off():
     assert [(vm.id, vm.state) for vm in scripted.read().vms if vm.is_unlisted] == [(STOPPED.guid, VmState.OFF)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_colleague_stops_a_role_on_the_imperfect_practice_cluster():
     simulated = SimulatedCluster(imperfect_record())
     ImperfectProgram(simulated, 1).advance(120)
     assert [vm.name for vm in simulated.world.cluster.vms.values() if vm.is_unlisted] == [STOPPED_VM]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_known_vm_of_a_stopped_role_changes_no_verdict(connect):
     carried = connect(small_record())
     before = assess(carried.cluster).node_failure
@@ -69,7 +69,7 @@ def test_known_vm_of_a_stopped_role_changes_no_verdict(connect):
     assert assess(carried.cluster).node_failure.rating is before.rating is Rating.GOOD
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_last_known_files_refuse_after_further_readings_and_the_next_day(connect):
     record = with_child(small_record(), PARENT.id, STOPPED.id)
     carried = connect(record)
@@ -83,7 +83,7 @@ def test_last_known_files_refuse_after_further_readings_and_the_next_day(connect
         carried.prepare(expansion(carried))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_role_that_was_never_read_needs_a_box_until_it_is_started(connect):
     carried = connect(with_stopped_role(with_off(small_record(), PARENT.id), STOPPED.id))
     with pytest.raises(UnacceptedObstaclesError, match="its role is stopped"):
@@ -97,7 +97,7 @@ def test_role_that_was_never_read_needs_a_box_until_it_is_started(connect):
     assert not carried.prepare(expansion(carried)).accepted
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_role_that_is_stopped_after_the_confirmation_stops_the_step(connect):
     carried = connect(with_off(small_record(), PARENT.id))
     proposal = carried.prepare(expansion(carried))

@@ -102,7 +102,7 @@ def test_node_with_a_vm_of_the_same_class_is_second_choice() -> None:
     assert rated[1].is_suitable
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(25, 60), deadline=None)
 @given(SEEDS)
 def test_ratings_are_in_half_stars_and_zero_when_refused(seed: int) -> None:
@@ -132,7 +132,7 @@ def test_down_node_is_not_suitable(purpose: Purpose) -> None:
     assert rated[NODES[1]].stars == 0.0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
 def test_refused_node_gets_no_stars_and_shows_the_refusal(seed: int) -> None:
@@ -156,7 +156,7 @@ def with_free(gigabytes: tuple[int, int]) -> Cluster:
     return Cluster(small_record(vms, nodes=3))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @given(st.integers(4, 30), st.integers(4, 30), st.integers(1, 4), st.sampled_from(list(Policy)))
 def test_more_free_memory_is_never_worse_to_spread_and_never_better_to_pack(
@@ -175,7 +175,7 @@ def test_more_free_memory_is_never_worse_to_spread_and_never_better_to_pack(
         assert less.stars <= 1.0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=short_or_long(35, 80), deadline=None)
 @given(SEEDS, st.sampled_from(list(Policy)))
 def test_stars_follow_the_scarcest_resource_and_deductions_are_explained(seed: int, policy: Policy) -> None:
@@ -214,7 +214,7 @@ def test_network_and_disk_decide_where_they_are_scarce() -> None:
     assert rated[NODES[2]].stars > rated[NODES[1]].stars
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
 def test_node_that_would_refuse_a_clone_gets_no_stars_and_shows_why(seed: int) -> None:

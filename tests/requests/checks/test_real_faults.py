@@ -33,7 +33,7 @@ def _codes(cluster, source: int, to: int) -> set[str]:
     return {problem.code for problem in request.check(cluster)}
 
 
-@pytest.mark.quick_cases("420-True")
+@pytest.mark.slow(but=["420-True"])
 @pytest.mark.parametrize(("seconds", "is_fault"), [(90, False), (420, True)])
 def test_wrong_clock_is_named_in_migrations_stars_and_the_night(seconds: int, is_fault: bool, tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=3, flaws=())
@@ -76,7 +76,7 @@ def test_migration_and_new_disk_of_a_vm_whose_disks_were_not_read_say_so(tmp_pat
     assert not is_doubted(read), "Its disks were removed in the lab."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failed_witness_is_named_although_four_nodes_have_a_vote_to_spare(tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=4, flaws=())
     inventory["quorum"]["State"] = "Failed"

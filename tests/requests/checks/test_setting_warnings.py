@@ -84,7 +84,7 @@ def test_third_network_is_only_a_spare_if_it_connects_the_nodes(is_link_down: bo
     assert codes == ["no-spare-network"] * is_link_down
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_role_of_every_network_of_a_pool_agrees_with_health() -> None:
     record = sample("hyperconverged-2")
     results = set()

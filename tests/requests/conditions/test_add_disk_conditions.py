@@ -17,7 +17,7 @@ def keys_in(state, cluster, request):
     return {checked.condition.key for checked in conditions if checked.state is state}
 
 
-@pytest.mark.quick_cases("D1-place-taken")
+@pytest.mark.slow(but=["D1-place-taken"])
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.key}-{case.code}")
 def test_condition_is_told_with_its_remedy_and_its_fix_helps(case, tmp_path):
     grove = Grove(tmp_path, case.spoil)
@@ -71,7 +71,7 @@ def test_file_cannot_become_a_disk_and_a_parent_at_once(tmp_path):
     assert [problem.code for problem in request.refusals(grove.cluster)] == ["is-parent"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("replicate", [False, True])
 def test_health_knows_afterward_whether_the_replica_lacks_the_disk(replicate, tmp_path):
     grove = Grove(tmp_path)

@@ -145,7 +145,7 @@ def test_request_reports_the_condition_and_its_fix_removes_it(case: Case, grove:
         assert problem not in fix.instead.check(grove)
 
 
-@pytest.mark.quick_cases("I1 configuration version 12.0")
+@pytest.mark.slow(but=["I1 configuration version 12.0"])
 @every_case
 def test_dialog_shows_the_condition(case: Case, lab: Lab, grove: Cluster, export: FoundVm) -> None:
     choices = {"generalised": True} | case.choices

@@ -22,7 +22,7 @@ def states_of(cluster, request):
     return {checked.condition.key: checked.state for checked in conditions}
 
 
-@pytest.mark.quick_cases("Y1 it is saved")
+@pytest.mark.slow(but=["Y1 it is saved"])
 @pytest.mark.parametrize("case", CASES, ids=str)
 def test_broken_condition_is_told_and_its_fix_mends_it(cluster, case):
     request = case.request_in(cluster)

@@ -64,7 +64,7 @@ def test_every_condition_has_a_case() -> None:
     assert set(keys) <= CASES.keys()
 
 
-@pytest.mark.quick_cases("M1")
+@pytest.mark.slow(but=["M1"])
 @pytest.mark.parametrize("name", CASES)
 def test_condition_is_told_and_its_fix_ends_it(name: str, tmp_path: Path) -> None:
     case, key = CASES[name], name.split(maxsplit=1)[0]
@@ -117,7 +117,7 @@ def test_older_inventory_stays_quiet_and_says_what_it_cannot_tell(tmp_path: Path
     assert unknown_keys(cluster) - NEVER_KNOWN - NOT_IN_INVENTORY == {"M13", "M15", "M19", "M20", "M23"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if not case.is_busy])
 def test_no_failed_query_lets_a_broken_condition_pass(name: str, tmp_path: Path) -> None:
     passing = []
@@ -136,14 +136,14 @@ def test_no_failed_query_lets_a_broken_condition_pass(name: str, tmp_path: Path)
     assert passing == []
 
 
-@pytest.mark.quick_cases("M3")
+@pytest.mark.slow(but=["M3"])
 @pytest.mark.parametrize("name", ["M3", "M6", "M9", "M13", "M15", "M17", "M18", "M19", "M20", "M21", "M23", "M23 time"])
 def test_drain_has_the_warning_too(name: str, tmp_path: Path) -> None:
     cluster = cluster_of(CASES[name].inventory(), tmp_path)
     assert any(CASES[name].words in problem.message for problem in DrainNode(OAK).check(cluster))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["M9", "M13", "M15", "M19", "M23"])
 def test_plan_names_it_too(name: str, tmp_path: Path) -> None:
     findings = CASES[name].lab(tmp_path).plan_maintenance(seeds=1).findings
@@ -157,7 +157,7 @@ def test_doubtful_target_is_not_recommended(name: str, tmp_path: Path) -> None:
     assert doubtful.stars < 1 <= best.stars
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "title", "can_fail"),
     [

@@ -26,7 +26,7 @@ def test_only_code_is_qualified_and_only_once(expected: str) -> None:
     assert qualified(expected.replace("Hyper-V\\", "")) == qualified(expected) == expected
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.lists(st.sampled_from([" Prod-Cluster ", "$(", "<#", *"'\"\u2019\u201c`#)\n\r"])).map("".join))
 def test_names_stay_as_they_are(name: str) -> None:
     text = f"{comment(name)}\nGet-VM {quoted(name)} | Stop-VM"
@@ -38,7 +38,7 @@ def test_modules_are_those_of_microsofts_reference() -> None:
         assert qualified_name(cmdlet) in (cmdlet, f"{entry['module']}\\{cmdlet}")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_scripts_that_read_have_no_unqualified_cmdlet() -> None:
     scripts = [path.read_text(encoding="ascii") for path in shipped_folder().glob("collector/*.ps1")]
     assert len(scripts) >= 2
@@ -47,7 +47,7 @@ def test_scripts_that_read_have_no_unqualified_cmdlet() -> None:
         assert unqualified_cmdlets(f"{script}\nGet-Tag") == {"Get-Tag"}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_functions_of_runbooks_get_all_modules_and_keep_their_own_names() -> None:
     library = "\n".join(path.read_text(encoding="utf-8") for path in shipped_folder().glob("runbook/*.ps1"))
     assert unqualified_cmdlets(qualified(library)) == {"Invoke-Preflight", "Invoke-Runbook"}

@@ -126,7 +126,7 @@ def texts_of(name: str) -> frozenset[tuple[str, str]]:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "part"), NAMES.values(), ids=NAMES)
 def test_every_request_binds_on_every_platform_with_any_names(name: str, part: str) -> None:
     texts = texts_of(name)
@@ -138,7 +138,7 @@ def test_every_request_binds_on_every_platform_with_any_names(name: str, part: s
         assert all(name in one or as_file_name(name) in one for one in literals(text) if part in one), text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["2008 R2", "2012 R2", "2025"])
 def test_a_runbook_of_every_request_binds(profile: str) -> None:
     name, part = NAMES["line break"]

@@ -50,7 +50,7 @@ def test_wishes_are_kept_unless_they_leave_a_vm_out():
     assert place_together(_anywhere((4, 4, 12), room), room, {0: "A", 1: "B"}) == {0: "A", 1: "A", 2: "B"}
 
 
-@pytest.mark.parametrize("seed", [*range(10), *(pytest.param(n, marks=pytest.mark.thorough) for n in range(10, 300))])
+@pytest.mark.parametrize("seed", [*range(10), *(pytest.param(n, marks=pytest.mark.slow) for n in range(10, 300))])
 def test_no_assignment_of_up_to_seven_vms_is_better(seed):
     dice = Random(seed)
     room = {target: dice.randint(4, 16) for target in "ABC"[: dice.randint(1, 3)]}

@@ -70,7 +70,7 @@ def harmless(text: str) -> list[Token]:
     return found
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", HOSTILE, ids=repr)
 def test_no_name_runs_as_code_in_any_request(name: str) -> None:
     requests: list[Request] = [named(request, name) for request in ONE_OF_EACH]

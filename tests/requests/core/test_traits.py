@@ -39,7 +39,7 @@ def test_request_on_the_state_of_a_vm_leads_to_the_state_that_it_declares(kind) 
     assert world.cluster.vms[vm].state is kind.leads_to
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_only_a_request_that_declares_a_stop_leaves_its_vm_stopped(seed: int) -> None:
     dice = Random(seed)

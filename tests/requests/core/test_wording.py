@@ -27,7 +27,7 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.clusters.wording import MAX_LETTERS, NODES, largest, message_problems
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_night_of_faults_gives_well_formed_messages() -> None:
     world, told = new_world(largest(), seed=2), Recorder()
     run.apply(world, StartChaos(120.0, chaos_seed=2, mended_after_seconds=60.0), told)
@@ -44,7 +44,7 @@ def test_partition_event_names_every_node() -> None:
     assert message.endswith(", NODE12 | the others")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 63), min_size=1, max_size=64, unique=True), st.integers(1, 5))
 def test_partition_title_names_or_counts_the_separated_nodes(numbers: list[int], groups: int) -> None:
     cluster = Cluster(largest())

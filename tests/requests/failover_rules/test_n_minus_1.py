@@ -109,7 +109,7 @@ def test_quick_answer_is_unknown_after_too_much_work_but_the_details_are_not() -
     assert (spare.without((NODE1,)).answer, spare.in_detail((NODE1,)).answer) == ("unknown", "no")
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", [*range(6), 101, 165, 196, 813, 972])
 def test_every_answer_agrees_with_the_simulation_on_a_generated_cluster(seed: int) -> None:
     assert list(disagreements(tight_cluster(seed), Counter())) == []

@@ -89,7 +89,7 @@ def test_vms_that_are_not_clustered_stay_with_their_failed_node(tmp_path) -> Non
     assert verdict(cluster_with(tmp_path, lambda _: 70, lambda _: 70, IsClustered=False))[0] == "yes"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_two_nodes_can_not_be_lost_if_the_rest_lacks_processors(tmp_path) -> None:
     assert tolerance(cluster_with(tmp_path, *[lambda _: 55] * 5)).nodes == 2
     cluster = cluster_with(tmp_path, *[lambda _: 65] * 5)
@@ -125,7 +125,7 @@ def test_hours_are_those_of_the_engine(curve) -> None:
     assert hourly(curve) == pytest.approx(Curves(Use.CPU, [curve]).values(0, 0, 168, 3600)[:, 0])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_room_for_more_vms_ends_where_the_peak_no_longer_fits(tmp_path) -> None:
     def lab_with(count: int) -> Lab:
         vms = [vm(number, f"N{number % 2 + 1}") for number in range(count)]

@@ -35,7 +35,7 @@ def test_table_has_every_action() -> None:
         assert all(spot.why for spot in blind_spots_of(cluster, Effect(action, (vm,), (vm.owner,))))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_job_that_works_on_files_names_their_rights_once() -> None:
     on_files = [(request, phrases) for request, actions, phrases in jobs() if actions & ON_FILES]
     assert len({type(request) for request, _ in on_files}) > 10
@@ -43,12 +43,12 @@ def test_every_job_that_works_on_files_names_their_rights_once() -> None:
         assert sum(phrase.startswith("rights on") for phrase in phrases) == 1, request
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_job_lists_more_than_four_things() -> None:
     assert [(request, phrases) for request, _, phrases in jobs() if len(phrases) > 4] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "words"), [(StartVm, "boots"), (ShutDownVm, "locked"), (ExpandDisk, "partition")])
 def test_job_names_what_is_up_to_the_guest_and_turn_off_does_not(kind: type[Request], words: str) -> None:
     text_by_kind = defaultdict(str)

@@ -43,7 +43,7 @@ def warning_of(cluster: Cluster, kind: str) -> str:
     return str(problem)
 
 
-@pytest.mark.quick_cases("chain-broken")
+@pytest.mark.slow(but=["chain-broken"])
 @pytest.mark.parametrize("kind", ["chain-broken", "checkpoint-failed", "missing-iso"])
 def test_failure_warns_of_what_endangers_the_starts(kind: str) -> None:
     _, cluster = AILMENTS[kind].clusters()
@@ -63,7 +63,7 @@ def test_failure_of_a_rack_warns_too() -> None:
     assert warning_of(cluster, "chain-broken") in map(str, FailPlace(rack="Left").check(cluster))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failure_of_another_node_stays_quiet() -> None:
     _, cluster = AILMENTS["chain-broken"].clusters()
     assert [
@@ -71,7 +71,7 @@ def test_failure_of_another_node_stays_quiet() -> None:
     ] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("request_", [DrainNode(HV1), StopClusterService(HV1), ShutDownNode(HV1)])
 def test_critical_finding_leads_the_forecast_of_a_drain(request_: Request) -> None:
     _, cluster = AILMENTS["chain-broken"].clusters()

@@ -9,6 +9,8 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.findings.request_warnings import _GENERAL_FINDERS, Finder
 from tests.harness.clusters.validation_faults import FAULTS, healthy_record
 
+pytestmark = pytest.mark.slow
+
 _PREFIX = "validate:"
 _FINDER_OF_TEST = {
     kind.removeprefix(_PREFIX): finder
@@ -25,7 +27,6 @@ def _keys_of_job(finder: Finder, cluster: Cluster) -> set[str]:
     return {finding.key for effect in effects for finding in finder(cluster, effect)}
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("test", _FINDER_OF_TEST)
 def test_job_has_the_keys_of_health(test: str) -> None:
     compared: set[str] = set()

@@ -69,7 +69,7 @@ def problems_by_kind(cluster: Cluster) -> dict[type[Request], list[tuple[Problem
     return by_kind
 
 
-@pytest.mark.quick_cases("chain-broken")
+@pytest.mark.slow(but=["chain-broken"])
 @pytest.mark.parametrize(
     "kind", [kind for kind in AILMENTS if not AILMENTS[kind].is_simulated and kind not in OF_A_PART]
 )
@@ -100,8 +100,7 @@ def test_request_warns_in_the_words_of_a_finding_exactly_if_it_is_endangered(kin
     assert wrong == []
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("local-iso")
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [kind for kind in AILMENTS if AILMENTS[kind].is_simulated])
 def test_request_finds_a_simulated_condition_by_its_own_check(kind: str) -> None:
     sound, cluster = AILMENTS[kind].clusters()
@@ -144,7 +143,7 @@ def test_each_request_says_what_it_does() -> None:
     )
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("has_pool", [False, True])
 def test_sound_cluster_gets_no_warning_from_health(has_pool: bool) -> None:
     results = problems_by_kind(imported(spoiled(has_pool=has_pool))).values()
@@ -219,7 +218,7 @@ def test_maintenance_plan_tells_one_cause_once(kind: str) -> None:
     assert new.rating is Rating.WARNING
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_join_looks_only_at_the_vms_of_the_request() -> None:
     class Unlistable(dict[VmId, VirtualMachine]):
         def values(self) -> NoReturn:

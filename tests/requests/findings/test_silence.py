@@ -94,7 +94,7 @@ def jobs_with_plain_yes(sound: Cluster, ailing: Cluster, finding: HealthFinding)
     return endangered - told
 
 
-@pytest.mark.quick_cases("packet-size")
+@pytest.mark.slow(but=["packet-size"])
 @pytest.mark.parametrize("kind", CLUSTERS_BY_KIND)
 def test_no_job_says_a_plain_yes_without_a_declared_reason(kind: str) -> None:
     sound, ailing = CLUSTERS_BY_KIND[kind]()

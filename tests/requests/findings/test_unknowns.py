@@ -162,7 +162,7 @@ def test_made_up_lab_has_nothing_that_was_not_checked() -> None:
     assert lab.not_checked == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plans_name_the_failed_query_and_what_was_not_checked() -> None:
     inventory = with_failed_query(sound_inventory(), 0, "Get-VMIntegrationService", "IntegrationServices")
     assert lab_of(sound_inventory()).plan_maintenance(seeds=1).answer == "yes"
@@ -174,7 +174,7 @@ def test_plans_name_the_failed_query_and_what_was_not_checked() -> None:
     assert "firewalls" in balance.assessment.not_checked
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_command_line_gives_both(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "wood.hvlab"
     lab_of(without_tpm_query()).save(path)

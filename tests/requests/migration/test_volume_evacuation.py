@@ -45,7 +45,7 @@ def _emptying(lab, name):
     return propose_relief(lab.world.cluster, volume, 0, 9, empties=True).moves
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_only_the_files_on_the_volume_leave_it():
     lab = four_volumes()
     for name, only in (("DISK", "SCSI 0:1"), ("OFF", "configuration"), ("ALL", None)):

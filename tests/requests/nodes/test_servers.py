@@ -285,9 +285,8 @@ arbitrary = st.builds(
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(arbitrary, st.booleans())
-@pytest.mark.release
 def test_any_journal_request_is_refused_or_gives_a_valid_cluster(request_: NewServer, empty: bool) -> None:
     cluster = Cluster(ClusterRecord() if empty else in_domain(small_record()))
     problems = request_.check(cluster)

@@ -92,7 +92,7 @@ def test_vms_with_a_rule_get_a_place_if_the_largest_first_order_finds_one():
     assert len(_targets(plan(_choices(4), cluster, {}))) == 4
 
 
-@pytest.mark.parametrize("seed", [*range(6), *(pytest.param(n, marks=pytest.mark.thorough) for n in range(6, 150))])
+@pytest.mark.parametrize("seed", [*range(6), *(pytest.param(n, marks=pytest.mark.slow) for n in range(6, 150))])
 def test_no_assignment_of_up_to_seven_vms_moves_more_and_targets_stay(seed):
     dice = Random(seed)
     sizes_gb = [dice.randint(1, 8) for _ in range(dice.randint(3, 7))]

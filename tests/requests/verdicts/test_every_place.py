@@ -26,13 +26,13 @@ _IN_SUITE = ("article-lab", "small-business-2", "hyperconverged-2", "inherited-c
 """The others are earlier editions of these, or larger."""
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", names_with_editions() if IS_LONG else _IN_SUITE)
 def test_places_agree_on_a_sample(name: str) -> None:
     assert list(disagreements(Lab.load(name))) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_places_agree_on_generated_clusters(tmp_path: Path) -> None:
     labs = [lab_of(drawn_inventory(seed), tmp_path) for seed in range(short_or_long(5, 100))]
     labs += [lab_of(drawn_inventory(1, 3, [flaw]), tmp_path) for flaw in ("busy", "unclustered")]
@@ -47,7 +47,7 @@ def _two_nodes(**quorum: str) -> dict:
     return inventory
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("quorum", "value", "code"),
     [
@@ -76,7 +76,7 @@ def test_commands_give_the_same_verdict_and_exit_code(
     assert verdicts[0] == verdicts[1] == verdicts[2]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("without", [0, 1])
 def test_only_the_node_that_was_read_without_a_vote_can_fail(without: int, tmp_path: Path) -> None:
     inventory = _two_nodes(State="Failed")
@@ -89,7 +89,7 @@ def test_only_the_node_that_was_read_without_a_vote_can_fail(without: int, tmp_p
     assert list(disagreements(lab)) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_node_of_two_is_safe_if_the_reading_does_not_tell_which_has_the_vote(tmp_path: Path) -> None:
     lab = lab_of(_two_nodes(State="Failed"), tmp_path)
     assert {verdict.value.answer for verdict in FailureVerdicts(lab.world.cluster).of_each_node} == {"no", "unknown"}
@@ -107,7 +107,7 @@ def test_what_every_collector_writes_is_missed_in_its_file(writer: str, answer: 
     assert lab_of(inventory, tmp_path).assess().node_failure.value.answer == answer
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [813, 1265])
 def test_confirmation_waits_for_the_memory_that_guests_release(seed: int) -> None:
     assert list(disagreements(Lab(tight_cluster(seed)))) == []
@@ -122,7 +122,7 @@ def test_node_whose_memory_was_not_read_is_the_last_choice_for_a_migration(tmp_p
     assert "the memory of N2" in last.explanation
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_places_agree_if_the_only_other_node_is_missing_from_the_list(tmp_path: Path) -> None:
     less = dict(with_less_knowledge(drawn_inventory(2)))["without one node"]
     assert list(disagreements(lab_of(less, tmp_path))) == []
@@ -142,18 +142,18 @@ def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bo
         assert ("memory of N2" in brief.text) is not is_read
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_places_give_the_same_load_beside_a_vm_that_is_not_clustered(tmp_path: Path) -> None:
     assert list(disagreements(lab_of(drawn_inventory(458), tmp_path))) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_validate_reports_a_certain_loss_of_quorum_although_no_vm_was_read(tmp_path: Path) -> None:
     lab = lab_of(dict(with_less_knowledge(drawn_inventory(8)))["without VMs and roles"], tmp_path)
     assert list(disagreements(lab)) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_capacity_gives_a_no_with_its_load_although_another_fact_is_unread(tmp_path: Path) -> None:
     lab = lab_of(dict(with_less_knowledge(drawn_inventory(4)))["Get-ClusterQuorum"], tmp_path)
     assert list(disagreements(lab)) == []
@@ -169,8 +169,7 @@ def test_answer_says_that_no_load_was_read(tmp_path: Path) -> None:
     assert "the load of VMN1A is a typical one, because it wasn't read" in lab_of(inventory, tmp_path).assess().basis
 
 
-@pytest.mark.thorough
-@pytest.mark.release
+@pytest.mark.slow
 def test_commands_say_that_a_fix_is_only_in_the_lab(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     inventory, path = _two_nodes(), tmp_path / "fixed.hvlab"
     inventory["resources"][0]["PossibleOwners"] = ["N1"]
@@ -193,7 +192,7 @@ def test_commands_say_that_a_fix_is_only_in_the_lab(tmp_path: Path, capsys: pyte
         assert said in json.loads(capsys.readouterr().out)["caveat"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("flaw", short_or_long(["pinned"], ["pinned", "witness", "large"]))
 def test_less_knowledge_never_gives_a_better_answer(flaw: str, tmp_path: Path) -> None:
     inventory = _two_nodes(State="Failed") if flaw == "witness" else _two_nodes()

@@ -126,8 +126,7 @@ def test_owners_that_were_not_read_only_matter_to_their_own_node() -> None:
     assert [verdict.value for verdict in FailureVerdicts(cluster).of_each_node] == ["yes", "unknown", "yes"]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("max_unfiltered", [200, 0])
 def test_stars_count_the_usual_peak_whatever_was_asked_before(
     max_unfiltered: int, monkeypatch: pytest.MonkeyPatch

@@ -19,7 +19,7 @@ from hvgui.requests.verdicts.assessment import assess
 NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_place_says_that_exch02_gives_way_to_erpsql01_when_hv05_fails() -> None:
     world = Lab.inventory(NOVEMBER).world
     cluster = world.cluster

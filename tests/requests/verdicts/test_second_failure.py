@@ -42,7 +42,7 @@ def test_two_empty_nodes_with_the_last_paths_are_a_harmful_pair():
     assert FailureVerdicts(lab.world.cluster).of_harmful_pair().failure.nodes == (6, 7)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(short_or_long(60, 600)))
 def test_all_vms_run_after_a_failure_that_had_a_yes(seed):
     chance = Random(seed)

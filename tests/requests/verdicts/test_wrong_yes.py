@@ -31,7 +31,7 @@ def test_obstacle_gets_no_yes(name: str) -> None:
     assert not answers_with(name).yes
 
 
-@pytest.mark.quick_cases("one node with the volume-Get-ClusterSharedVolumeState")
+@pytest.mark.slow(but=["one node with the volume-Get-ClusterSharedVolumeState"])
 @pytest.mark.parametrize(
     ("bad_value", "query"),
     [
@@ -64,7 +64,7 @@ def test_second_fault_does_not_explain_a_lost_virtual_disk(case: Case) -> None:
     assert not wrong_yes(case)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_fault_of_a_node_only_matters_while_vms_can_restart_there() -> None:
     stalled = next(name for name in BAD_VALUES if name.startswith("storage-errors"))
     cut_off = "networkInterfaces.State Unavailable"
@@ -83,7 +83,7 @@ def test_lost_link_of_another_network_does_not_hide_a_dead_switch() -> None:
     assert not answers_of(inventory).yes
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("count", [40, pytest.param(800, marks=pytest.mark.thorough)])
+@pytest.mark.slow
+@pytest.mark.parametrize("count", [40, pytest.param(800, marks=pytest.mark.slow)])
 def test_sample_of_the_product_has_no_wrong_yes(count: int) -> None:
     assert list(filter(wrong_yes, random.Random(count).sample(all_cases(), count))) == []

@@ -149,7 +149,7 @@ def test_every_request_has_a_title_even_for_missing_objects(record: ClusterRecor
         assert request.refusals(cluster) == blockers(request.check(cluster)), "the quick way finds the same"
 
 
-@pytest.mark.quick_cases("LiveMigrate0")
+@pytest.mark.slow(but=["LiveMigrate0"])
 @pytest.mark.parametrize("asked", [*ONE_OF_EACH, *WIDE], ids=lambda one: type(one).__name__)
 def test_messages_are_short_well_formed_sentences(asked: Request) -> None:
     """The title, the blockers and the result in a cluster of 64 nodes."""

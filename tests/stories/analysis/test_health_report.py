@@ -13,8 +13,9 @@ from hvgui.gui.widgets.form_dialog import FormDialog
 from tests.harness.clusters.ailing_cluster import ailing_record
 from tests.harness.window.user_actions import press, run_command
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_report_is_saved_where_the_user_says_and_opens(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

@@ -27,6 +27,8 @@ from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
 from tests.harness.runbooks.runbook_labs import record_of
 from tests.harness.window.user_actions import press, run_command
 
+pytestmark = pytest.mark.slow
+
 
 def test_completed_steps_are_saved_as_a_runbook(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
@@ -51,8 +53,6 @@ def test_completed_steps_are_saved_as_a_runbook(
     dialog.reject()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_steps_of_a_large_lab_are_found_in_a_worker(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -75,7 +75,6 @@ def test_steps_of_a_large_lab_are_found_in_a_worker(
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_step_that_the_script_will_refuse_shows_a_warning(qtbot, furnished):
     app = furnished(small_record(profile=PROFILES["2019"]))
     bridge = app.window.context.bridge
@@ -90,7 +89,6 @@ def test_step_that_the_script_will_refuse_shows_a_warning(qtbot, furnished):
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_clearing_a_step_that_another_one_needs_shows_a_warning(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -110,8 +108,6 @@ def test_clearing_a_step_that_another_one_needs_shows_a_warning(
     dialog.reject()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_round_trip_notices_a_cluster_that_ends_unlike_the_lab(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], real: MockCluster
 ) -> None:

@@ -22,6 +22,8 @@ from tests.harness.inventories.collected_inventories import cluster_of
 from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.window.user_actions import run_command, visible_widget
 
+pytestmark = pytest.mark.slow
+
 WATCH = LoadWatch(WatchMode.AUTOMATIC, window_seconds=180, aggressiveness=4)
 PROCESSORS = WatchedResource.PROCESSORS
 
@@ -59,7 +61,6 @@ def _wait_for(qtbot, page, words):
     qtbot.waitUntil(has_them)
 
 
-@pytest.mark.quick_cases("processors")
 @pytest.mark.parametrize("resource", WatchedResource, ids=lambda resource: resource.value)
 def test_page_that_opens_after_a_move_tells_its_whole_story(qtbot, furnished, resource):
     # A guest's demand only loads its node up to its static memory.
@@ -93,7 +94,6 @@ def test_page_that_opens_after_a_move_tells_its_whole_story(qtbot, furnished, re
     assert judged_again == pytest.approx(migrated.time_ns / NANOSECONDS + 180, abs=6)
 
 
-@pytest.mark.thorough
 def test_balancing_is_turned_on_says_why_nothing_moves_and_follows_undo(qtbot, furnished):
     app = furnished(_record(replace(WATCH, mode=WatchMode.OFF)))
     _skip_to(qtbot, app, 300)
@@ -119,7 +119,6 @@ def _all_words(page):
     return " ".join(label.text() for label in page.findChildren(QLabel))
 
 
-@pytest.mark.thorough
 def test_clusters_own_balancer_is_named_and_the_other_nodes_are_a_band(qtbot, furnished):
     app = furnished(replace(_record(LoadWatch(), nodes=64), profile=PROFILES["2019"]))
     _skip_to(qtbot, app, 1200)
@@ -136,7 +135,6 @@ def test_clusters_own_balancer_is_named_and_the_other_nodes_are_a_band(qtbot, fu
     assert page.chart.curves.named["NODE1"][-1] == pytest.approx(0.5)
 
 
-@pytest.mark.thorough
 def test_imported_cluster_has_no_system_center_and_no_made_up_load(qtbot, furnished, tmp_path):
     app = furnished(cluster_of(realistic_inventory(), tmp_path).record())
     app.bridge.submit(SetLoadWatch(WATCH))
@@ -148,7 +146,6 @@ def test_imported_cluster_has_no_system_center_and_no_made_up_load(qtbot, furnis
     assert not page.chart.curves.named
 
 
-@pytest.mark.thorough
 def test_followed_cluster_only_shows_readings(qtbot, follow):
     page = _page(follow(load_sample("todays-business").record).app)
     _wait_for(qtbot, page, "Readings don't tell")
@@ -159,7 +156,6 @@ def test_followed_cluster_only_shows_readings(qtbot, follow):
     assert "Manager" not in _all_words(page)
 
 
-@pytest.mark.thorough
 def test_cluster_at_its_node_limit_is_not_told_to_add_a_node(qtbot, furnished):
     vms = tuple(small_vm(number, number, gigabytes=27) for number in range(64))
     app = furnished(replace(small_record(vms, 64), profile=PROFILES["2019"]))
@@ -167,7 +163,6 @@ def test_cluster_at_its_node_limit_is_not_told_to_add_a_node(qtbot, furnished):
     _wait_for(qtbot, _page(app), "Upgrade the nodes, or raise the limits.")
 
 
-@pytest.mark.thorough
 def test_average_follows_an_overload_slowly_and_the_page_skips_to_the_next_look(qtbot, furnished):
     app = furnished(replace(_record(LoadWatch()), profile=PROFILES["2022"]))
     _skip_to(qtbot, app, 100)
@@ -189,7 +184,6 @@ def test_average_follows_an_overload_slowly_and_the_page_skips_to_the_next_look(
     _wait_for(qtbot, page, "Clients didn't notice.")  # although the average still counts the VM that has left
 
 
-@pytest.mark.thorough
 def test_move_that_is_not_enough_offers_the_next_look(qtbot, furnished):
     vms = tuple(replace(small_vm(number, gigabytes=1), vcpus=2) for number in range(12))
     app = furnished(replace(small_record(vms, 2), profile=PROFILES["2022"]))

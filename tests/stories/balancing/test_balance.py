@@ -27,6 +27,8 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.user_actions import press_main, run_command, trigger, visible_widget
 
+pytestmark = pytest.mark.slow
+
 
 def uneven(nodes=3, vms=9):
     """All VMs are on the first node, which runs one migration at a time, so the plan has several rounds."""
@@ -82,7 +84,6 @@ def story_of(qtbot, furnished):
     return lambda record: Story(qtbot, furnished(record))
 
 
-@pytest.mark.thorough
 def test_plan_is_shown_run_and_skipped_to_its_end(story_of, tmp_path):
     story = story_of(uneven())
     plan = story.job.draft.plan
@@ -108,8 +109,6 @@ def test_plan_is_shown_run_and_skipped_to_its_end(story_of, tmp_path):
     assert "No migration would improve it" in story.answer
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_plan_is_run_round_by_round(story_of):
     story = story_of(uneven())
     story.dialog.pause_box.click()
@@ -122,7 +121,6 @@ def test_plan_is_run_round_by_round(story_of):
     assert story.play_until_halted() is JobPhase.DONE
 
 
-@pytest.mark.thorough
 def test_canceling_ends_the_running_migration_and_begins_no_other(story_of):
     story = story_of(uneven())
     story.start()
@@ -137,7 +135,6 @@ def test_canceling_ends_the_running_migration_and_begins_no_other(story_of):
     assert story.dialog.view.table.rows()[-1].reason.startswith("Not begun")
 
 
-@pytest.mark.thorough
 def test_node_failure_ends_the_plan_and_a_new_plan_avoids_the_node(story_of):
     story = story_of(uneven(nodes=4, vms=12))
     story.start()
@@ -151,7 +148,6 @@ def test_node_failure_ends_the_plan_and_a_new_plan_avoids_the_node(story_of):
     assert all(move.target != lost for move in story.planned().moves)
 
 
-@pytest.mark.thorough
 def test_a_node_that_joins_does_not_stop_the_plan(qtbot, furnished):
     app = furnished(replace(uneven(nodes=4), auto_balancer=AutoBalancer(BalancerMode.OFF)))
     late = NodeId(3)
@@ -165,7 +161,6 @@ def test_a_node_that_joins_does_not_stop_the_plan(qtbot, furnished):
     assert app.bridge.cluster.nodes[late].is_up
 
 
-@pytest.mark.thorough
 def test_a_move_that_load_balancing_has_overtaken_is_skipped(story_of):
     story = story_of(uneven())
     story.start()
@@ -177,7 +172,6 @@ def test_a_move_that_load_balancing_has_overtaken_is_skipped(story_of):
     assert (last.task, story.dialog.view.table.rows()[-1].reason.partition(".")[0]) == (None, "Skipped")
 
 
-@pytest.mark.thorough
 def test_rounds_go_on_in_the_background_during_a_skip_past_the_plan(story_of):
     story = story_of(uneven())
     story.start()
@@ -191,7 +185,6 @@ def test_rounds_go_on_in_the_background_during_a_skip_past_the_plan(story_of):
     assert "The plan is complete" in story.app.window.notice.text
 
 
-@pytest.mark.thorough
 def test_a_changed_cluster_holds_the_plan_until_the_user_goes_on(story_of):
     story = story_of(uneven())
     notice = story.app.window.notice
@@ -208,7 +201,6 @@ def test_a_changed_cluster_holds_the_plan_until_the_user_goes_on(story_of):
     assert story.play_until_halted() is JobPhase.DONE
 
 
-@pytest.mark.thorough
 def test_a_round_that_is_blocked_gives_its_reason(story_of):
     story = story_of(uneven(nodes=2, vms=6))
     story.dialog.pause_box.click()
@@ -221,7 +213,6 @@ def test_a_round_that_is_blocked_gives_its_reason(story_of):
     assert story.answer.startswith("Can't start round 2: ")
 
 
-@pytest.mark.thorough
 def test_a_plan_is_made_again_when_a_vm_has_moved(story_of):
     story = story_of(uneven())
     planned = story.job.draft.moves[0].vm
@@ -232,7 +223,6 @@ def test_a_plan_is_made_again_when_a_vm_has_moved(story_of):
     assert all(story.bridge.cluster.vms[move.vm].owner == move.source for move in story.job.draft.moves)
 
 
-@pytest.mark.thorough
 def test_menus_keep_a_vm_and_empty_a_node(story_of):
     story = story_of(uneven())
     first = story.job.draft.moves[0]
@@ -248,7 +238,6 @@ def test_menus_keep_a_vm_and_empty_a_node(story_of):
     assert not story.dialog.menu_of(vm_ref(first.vm)).actions()[0].isEnabled()
 
 
-@pytest.mark.thorough
 def test_packing_names_the_empty_nodes(story_of):
     story = story_of(small_record(tuple(small_vm(number, number % 4, gigabytes=1) for number in range(8)), 4))
     story.dialog.form.goal.value = Policy.PACK
@@ -264,7 +253,6 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, state=VmState.OFF, assigned_bytes=0)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("record", "said"),
     [
@@ -288,7 +276,6 @@ def test_empty_plan_gives_its_reason(story_of, record, said):
     assert story.dialog.buttons.main.toolTip() == "There are no virtual machines to migrate."
 
 
-@pytest.mark.thorough
 def test_a_lab_that_is_read_only_can_be_planned_but_not_run(qtbot, furnished, monkeypatch):
     app = furnished(uneven())
     monkeypatch.setattr(app.session, "is_read_only", True)
@@ -297,7 +284,6 @@ def test_a_lab_that_is_read_only_can_be_planned_but_not_run(qtbot, furnished, mo
     assert story.dialog.buttons.main.toolTip().startswith("This lab is read-only.")
 
 
-@pytest.mark.thorough
 def test_dialog_closes_with_its_lab(story_of):
     story = story_of(uneven())
     story.start()
@@ -305,7 +291,6 @@ def test_dialog_closes_with_its_lab(story_of):
     story.until(lambda: not any(dialog.isVisible() for dialog in story.app.window.findChildren(BalanceDialog)))
 
 
-@pytest.mark.thorough
 def test_skip_ahead_begins_each_round_right_after_the_one_before(story_of, tmp_path):
     story = story_of(barely_read_record(tmp_path))
     story.dialog.form.toggle_emptied(NodeId(0))

@@ -36,6 +36,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 WATCH = LoadWatch(WatchMode.MANUAL, window_seconds=60, aggressiveness=5)
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -86,8 +88,6 @@ def _recommendation(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_PO
     return visible_widget(app, BalanceDialog)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(LoadWatch(WatchMode.MANUAL)))
     cluster = cluster_of(app)
@@ -114,8 +114,6 @@ def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, f
     qtbot.waitUntil(panes.badge.isHidden)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_dismissed_tip_stays_visible_and_needs_no_action(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     cluster = cluster_of(app)
@@ -134,7 +132,6 @@ def test_dismissed_tip_stays_visible_and_needs_no_action(qtbot: QtBot, furnished
     qtbot.waitUntil(lambda: cluster.tips.all == ())
 
 
-@pytest.mark.thorough
 def test_tip_is_implemented_from_the_node_page(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)
@@ -150,7 +147,6 @@ def test_tip_is_implemented_from_the_node_page(qtbot: QtBot, furnished: Furnish)
     qtbot.waitUntil(lambda: any(task.kind.is_migration for task in cluster_of(app).tasks.values()))
 
 
-@pytest.mark.thorough
 def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -> None:
     quiet = replace(WATCH, mode=WatchMode.AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.5)
     app = furnished(_record(quiet))
@@ -174,7 +170,6 @@ def _settings(app: Application) -> FormPage:
     return visible_page(app, "load watch")
 
 
-@pytest.mark.thorough
 def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(replace(_record(), profile=_record().profile))
     cluster = cluster_of(app)
@@ -207,7 +202,6 @@ def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furn
     )
 
 
-@pytest.mark.thorough
 def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None:
     odd = LoadWatch(
         WatchMode.AUTOMATIC, 2, 61, quiet_from_hour=0.001, quiet_until_hour=24.0, processors_limit=0.85, hysteresis=0.07
@@ -218,7 +212,6 @@ def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None
     assert list(page.requests()) == [SetLoadWatch(replace(odd, aggressiveness=3))]
 
 
-@pytest.mark.thorough
 def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(replace(WATCH, mode=WatchMode.AUTOMATIC)))
     page = _settings(app)
@@ -246,7 +239,6 @@ def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: Q
     assert not page["raise load"].isEnabled()
 
 
-@pytest.mark.thorough
 def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)

@@ -39,6 +39,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -60,7 +62,6 @@ def _saving(app: Application) -> list[NodeId]:
     return [node.id for node in cluster_of(app).nodes.values() if node.saves_power]
 
 
-@pytest.mark.thorough
 def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(quiet_record())
     select_object(app, Ref(Kind.CLUSTER))
@@ -111,7 +112,6 @@ def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtB
     assert cluster.power.kept_on == (node,)
 
 
-@pytest.mark.thorough
 def test_untouched_settings_stay_exact_and_unchecked_ones_are_off(qtbot: QtBot, furnished: Furnish) -> None:
     exact = PowerSaving(True, 22.123, 5.987, 3, 1817, 123.4)
     watch = LoadWatch(WatchMode.AUTOMATIC, placement=Policy.PACK, power=exact)
@@ -137,7 +137,6 @@ def stars_record(policy: Policy = Policy.SPREAD) -> ClusterRecord:
     return replace(record, nodes=nodes, load_watch=LoadWatch(placement=policy))
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("policy", "best"), [(Policy.SPREAD, 4), (Policy.PACK, 2)])
 def test_the_dialog_says_why_on_hover_and_by_keyboard(
     qtbot: QtBot, furnished: Furnish, policy: Policy, best: int
@@ -175,7 +174,6 @@ def test_the_dialog_says_why_on_hover_and_by_keyboard(
     assert not targets.tip.isVisible()
 
 
-@pytest.mark.thorough
 def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
     select_object(app, vm_ref(VmId(0)))
@@ -195,7 +193,6 @@ def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnish
     assert cluster.vms[VmId(3)].owner == NodeId(4)
 
 
-@pytest.mark.thorough
 def test_dragging_a_vm_over_a_node_shows_its_rating(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
     panes = app.window.panes

@@ -34,9 +34,9 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
-@pytest.mark.release
+
 def test_room_growth_options_and_a_replacement_that_is_undone(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:
@@ -125,7 +125,6 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     assert details.tabs.currentWidget() is details.capacity
 
 
-@pytest.mark.thorough
 def test_trying_an_option_keeps_the_vm_that_the_room_is_counted_in(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -141,7 +140,6 @@ def test_trying_an_option_keeps_the_vm_that_the_room_is_counted_in(
     assert page.brief.figures_text.endswith("like VM00")
 
 
-@pytest.mark.thorough
 def test_too_little_history_leads_to_the_readings(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:
@@ -171,7 +169,6 @@ def _three_nodes() -> ClusterRecord:
     return small_record(tuple(small_vm(number, number % 3) for number in range(6)), nodes=3)
 
 
-@pytest.mark.thorough
 def test_rows_come_first_and_their_nights_only_while_they_are_wanted(
     qtbot: QtBot,
     furnished: Callable[[ClusterRecord], Application],
@@ -211,7 +208,6 @@ def test_rows_come_first_and_their_nights_only_while_they_are_wanted(
     assert cells() == ["not calculated", "not calculated"]
 
 
-@pytest.mark.thorough
 @pytest.mark.usefixtures("each_font", "nights")
 def test_page_fits_a_laptop_and_tab_reaches_all_of_it(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]

@@ -26,6 +26,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "todays-business"
 
 
@@ -38,8 +40,6 @@ def _rule(app: Application, page_id: str, title: str, *vms: VmId) -> SettingsPag
     return page
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: Application) -> None:
     first, second = VmId(0), VmId(1)
     page = _rule(app, "affinity", "New rule", first, second)

@@ -38,6 +38,8 @@ from tests.harness.window.user_actions import (
     visible_page,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -81,7 +83,6 @@ def test_the_page_sets_owners_and_policy_of_one_vm(qtbot: QtBot, furnished: Furn
     assert vm.possible_owners is None, "all ticked is every node, those to come as well"
 
 
-@pytest.mark.thorough
 def test_only_changed_fields_apply_to_several_vms(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     vms = (
@@ -101,7 +102,6 @@ def test_only_changed_fields_apply_to_several_vms(qtbot: QtBot, furnished: Furni
     assert cluster.vms[VmId(2)].priority is Priority.MEDIUM
 
 
-@pytest.mark.thorough
 def test_owners_that_exclude_the_current_node_are_refused(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     page = _open(app, 0)
@@ -114,7 +114,6 @@ def test_owners_that_exclude_the_current_node_are_refused(qtbot: QtBot, furnishe
     assert main_button(page).isEnabled(), "a warning does not hinder"
 
 
-@pytest.mark.thorough
 def test_unplaceable_vm_is_shown_as_waiting_in_every_view(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     bound = replace(record.vms[0], possible_owners=(NodeId(0),))
@@ -139,7 +138,6 @@ def test_unplaceable_vm_is_shown_as_waiting_in_every_view(qtbot: QtBot, furnishe
     qtbot.waitUntil(lambda: index.data() == "Running")
 
 
-@pytest.mark.thorough
 def test_vm_waiting_for_memory_says_so_in_the_task_list(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0, 3000), dynamic_guest(1, 100, startup_mib=2048, owner=1)], 4, 3))
     cluster, panes, bridge = cluster_of(app), app.window.panes, app.bridge
@@ -166,7 +164,6 @@ def _cells(model: QAbstractItemModel) -> list[str]:
     return [str(model.index(row, column).data()) for row in rows for column in columns]
 
 
-@pytest.mark.thorough
 def test_an_inventory_brings_quorum_and_failover_into_the_window(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path
 ) -> None:

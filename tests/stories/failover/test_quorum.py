@@ -40,6 +40,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -94,8 +96,6 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     qtbot.waitUntil(lambda: tab.diagram.ballots[2].state == "Down")
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, tab = cluster_of(app), _quorum_tab(app)
@@ -123,7 +123,6 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: tab.banner.words.text().startswith("Running without quorum"))
 
 
-@pytest.mark.thorough
 def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(nodes=2))
     cluster = cluster_of(app)
@@ -149,7 +148,6 @@ def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Fur
     assert cluster.quorum.witness_lun == LunId(1)
 
 
-@pytest.mark.thorough
 def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     select_object(app, Ref(Kind.CLUSTER))
@@ -172,7 +170,6 @@ def _missed(app: Application, node: int) -> str:
     return dict(heartbeat_rows(cluster_view, NodeId(node)))["Missed heartbeats"]
 
 
-@pytest.mark.thorough
 def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     assert app.bridge is not None
@@ -194,7 +191,6 @@ def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot,
     assert _missed(app, 1) == "None"
 
 
-@pytest.mark.thorough
 def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, node = cluster_of(app), NodeId(2)

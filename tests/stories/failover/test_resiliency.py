@@ -34,6 +34,8 @@ from tests.harness.window.user_actions import (
     visible_page,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -83,7 +85,6 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     app.window.context.submit((SetVmResiliency(VmId(2), storage_pause_seconds=120.0),))
 
 
-@pytest.mark.thorough
 def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnished: Furnish) -> None:
     vms = tuple(small_vm(number, owner=number) for number in range(3))
     app = furnished(replace(small_record(vms, nodes=3, profile=PROFILES["2022"])))
@@ -126,7 +127,6 @@ def _full_and_shared() -> ClusterRecord:
     return replace(record, vms=(first, second, third, fourth), luns=luns, volumes=volumes)
 
 
-@pytest.mark.thorough
 def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, furnished: Furnish) -> None:
     """Unmonitored and paused VMs in the tree, table and status band, and the forecast before a crash is simulated."""
     app = furnished(_full_and_shared())

@@ -25,8 +25,9 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_a_site_fails_and_is_restored_from_the_tree(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

@@ -19,10 +19,11 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.failure_dialog import forecast_text, open_failure
 from tests.harness.window.user_actions import main_button, press, reveal
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
-@pytest.mark.thorough
 def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(vms=tuple(small_vm(number, owner=number) for number in range(3)), nodes=3))
     assert app.bridge is not None

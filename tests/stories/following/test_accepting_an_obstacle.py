@@ -1,5 +1,6 @@
 """A drive warns before a drain. The confirmation says so, and only its check box lets the step go on."""
 
+import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.results.rating import Rating
@@ -7,6 +8,8 @@ from hvgui.gui.model.objects import node_ref
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from tests.harness.engine.pool_labs import pool_record
 from tests.stories.following.test_carrying_out import Administrator
+
+pytestmark = pytest.mark.slow
 
 
 def test_drain_is_refused_until_the_box_of_its_weak_drive_is_ticked(qtbot, follow):

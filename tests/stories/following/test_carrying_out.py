@@ -53,6 +53,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def record():
@@ -239,7 +241,6 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert not followed.gate.is_allowed
 
 
-@pytest.mark.thorough
 def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     followed = admin.followed
     admin.allow()
@@ -327,7 +328,6 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert not admin.grown
 
 
-@pytest.mark.thorough
 @pytest.mark.usefixtures("each_font")
 def test_no_button_of_a_confirmation_moves_in_any_fixed_font(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
@@ -342,7 +342,6 @@ def test_no_button_of_a_confirmation_moves_in_any_fixed_font(qtbot, follow, reco
     assert not admin.grown
 
 
-@pytest.mark.thorough
 def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record, mocks):
     for is_practice in (False, True):
         admin = Administrator(qtbot, follow, record, mocks if is_practice else None, is_practice=is_practice)
@@ -367,7 +366,6 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
     assert dialog.form.name.value != name and dialog.form.isVisible()
 
 
-@pytest.mark.thorough
 def test_vm_of_the_practice_cluster_is_copied(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None, is_practice=True)
     followed = admin.followed
@@ -387,7 +385,6 @@ def test_vm_of_the_practice_cluster_is_copied(qtbot, follow, record):
     assert followed.window.context.vms() == (followed.vm(name),)
 
 
-@pytest.mark.thorough
 def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     followed = admin.followed
     vm = vm_ref(followed.vm("SQL01"))
@@ -411,7 +408,6 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     assert followed.cluster.vms[vm.vm].owner == owner
 
 
-@pytest.mark.thorough
 def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record, monkeypatch):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
@@ -446,7 +442,6 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     assert "Fail roles back" in [action.title for action in status_of(followed.panes.cluster_view, node).actions]
 
 
-@pytest.mark.thorough
 def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
@@ -471,7 +466,6 @@ def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, r
     assert (confirmation.answer.text, admin.applied, followed.bridge.steps) == (NOT_ALLOWED, [], ())
 
 
-@pytest.mark.thorough
 def test_confirmation_warns_when_it_is_unknown_whether_a_node_can_fail_afterward(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     admin.allow()
@@ -483,7 +477,6 @@ def test_confirmation_warns_when_it_is_unknown_whether_a_node_can_fail_afterward
     assert confirmation.afterward.line.rating is confirmation.answer.brief.rating is Rating.WARNING
 
 
-@pytest.mark.thorough
 def test_confirmation_of_a_first_fixed_disk_leads_with_no_wide_range(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     admin.allow()
@@ -497,7 +490,6 @@ def test_confirmation_of_a_first_fixed_disk_leads_with_no_wide_range(qtbot, foll
     assert time_range.explanation in confirmation.answer.text
 
 
-@pytest.mark.thorough
 def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_node(admin, qtbot):
     followed = admin.followed
     admin.allow()
@@ -531,7 +523,6 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     assert not followed.window.findChild(QPushButton, "file.steps").isVisible()
 
 
-@pytest.mark.thorough
 def test_step_that_the_cluster_refuses_keeps_its_form_and_says_why(qtbot, follow, record, monkeypatch):
     admin = Administrator(qtbot, follow, record, None)
     refusal = ScriptResult(ScriptEnd.REFUSED, "Volume1 has only 3 GB free.")
@@ -549,7 +540,6 @@ def test_step_that_the_cluster_refuses_keeps_its_form_and_says_why(qtbot, follow
     assert dialog.answer.brief.rating is Rating.WARNING
 
 
-@pytest.mark.thorough
 def test_checkpoint_is_taken_from_its_job_and_other_jobs_have_no_real_step(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     admin.allow()
@@ -567,7 +557,6 @@ def test_checkpoint_is_taken_from_its_job_and_other_jobs_have_no_real_step(qtbot
     assert dialog.banner.words.text().startswith("Done: ")
 
 
-@pytest.mark.thorough
 def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_for(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
@@ -630,7 +619,6 @@ def _abandon_a_step(admin, vm):
     return "An earlier step may still be running"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("command", "vm", "circumstance"),
     [

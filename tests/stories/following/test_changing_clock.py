@@ -17,8 +17,9 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.user_actions import run_command
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_moments_keep_their_time_over_the_end_of_daylight_saving_and_a_wrong_clock(qtbot, follow):
     start_ms = round(1000 * datetime.fromisoformat("2026-10-24T03:12:00+02:00").timestamp())
     simulated = SimulatedCluster(cluster_record(), start_ms=start_ms, utc_offset_minutes=120)

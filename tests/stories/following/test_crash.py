@@ -20,8 +20,9 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follow):
     followed = follow(SteppedSource(FailingCluster()))
     followed.read(120, every=20)
@@ -69,7 +70,6 @@ def _first_found(followed, words: str) -> str:
     return title
 
 
-@pytest.mark.thorough
 def test_a_lost_vm_is_found_by_its_address_and_no_old_state_passes_for_the_present(follow):
     followed = follow(SteppedSource(FailingCluster()))
     view, vm = followed.panes.cluster_view, followed.cluster.vms[min(followed.cluster.vms_on(2))]
@@ -94,7 +94,6 @@ def test_a_lost_vm_is_found_by_its_address_and_no_old_state_passes_for_the_prese
     assert f"then fails over {vm.name}." in drawn_text(followed.window)
 
 
-@pytest.mark.thorough
 def test_notice_of_an_outage_stays_true_below_another_message(follow, monkeypatch):
     followed = follow(SteppedSource(FailingCluster()))
     monkeypatch.setattr(Notifier, "notify", Notifier._show_notice)
@@ -111,7 +110,6 @@ def test_notice_of_an_outage_stays_true_below_another_message(follow, monkeypatc
     assert notice.text == "An earlier warning."
 
 
-@pytest.mark.thorough
 def test_no_vm_fits_on_a_node_that_is_down(follow):
     followed = follow(SteppedSource(FailingCluster()))
     followed.simulated.apply(CrashNode(2))
@@ -122,7 +120,6 @@ def test_no_vm_fits_on_a_node_that_is_down(follow):
     assert not panel.counter.text()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("fate", "told"), [("crashes", ["dropped out"]), ("stays silent", ["answer"]), ("answers", [])]
 )

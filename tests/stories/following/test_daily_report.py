@@ -20,7 +20,7 @@ from tests.harness.real_cluster.own_servers import HOST, MailServer
 from tests.harness.window.user_actions import run_command, visible_question, visible_widget
 
 Follow = Callable[..., FollowedWindow]
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def opened(qtbot: QtBot, followed: FollowedWindow) -> DailyReportDialog:

@@ -7,8 +7,9 @@ from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_graphs_and_the_account_reach_as_far_back_as_the_recording(follow, qtbot, tmp_path):
     night = FollowedNight(tmp_path / "0.hvrec", has_logs=False)
     night.simulated.apply(CrashNode(VICTIM))

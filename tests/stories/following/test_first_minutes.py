@@ -13,6 +13,8 @@ from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.real_cluster.scripted_cluster import AsSteppedSource, small_record
 from tests.harness.real_cluster.slow_collector import SlowlyCollected
 
+pytestmark = pytest.mark.slow
+
 
 def test_window_opens_with_the_states_and_fills_in_the_rest(follow: Callable[..., FollowedWindow]) -> None:
     real = SlowlyCollected(SimulatedCluster(small_record()))
@@ -37,7 +39,6 @@ def test_window_opens_with_the_states_and_fills_in_the_rest(follow: Callable[...
     assert followed.notifications == []
 
 
-@pytest.mark.thorough
 def test_connect_starts_vmconnect_once_changes_are_allowed(
     follow: Callable[..., FollowedWindow], monkeypatch: pytest.MonkeyPatch
 ) -> None:

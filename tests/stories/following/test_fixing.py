@@ -34,7 +34,7 @@ from tests.harness.real_cluster.carried_cluster import record_with_base_image_vm
 from tests.harness.window.user_actions import main_button, run_command, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

@@ -15,6 +15,8 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.user_actions import cluster_of, label_text, main_button, open_settings
 
+pytestmark = pytest.mark.slow
+
 Follow = Callable[..., FollowedWindow]
 
 
@@ -44,7 +46,6 @@ def test_change_is_copied_or_rehearsed_and_never_green(qtbot: QtBot, follow: Fol
     assert cluster_of(followed.app).vms[vm.id].scheduling == vm.scheduling
 
 
-@pytest.mark.thorough
 def test_value_that_was_not_read_is_blank_only_for_its_vm(follow: Follow) -> None:
     followed = follow(sample("article-lab"))
     _forget(followed, FactGap(Topic.VM_PROCESSORS, GapCause.FAILED, vms=(VmId(0),)))
@@ -59,7 +60,6 @@ def test_value_that_was_not_read_is_blank_only_for_its_vm(follow: Follow) -> Non
     assert other["limit"].control.text() == "100"
 
 
-@pytest.mark.thorough
 def test_every_page_opens_although_nothing_was_read(follow: Follow) -> None:
     followed = follow(sample("todays-business"))
     _forget(followed, FactGap(Topic.VMS, GapCause.PENDING))

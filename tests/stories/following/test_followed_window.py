@@ -57,6 +57,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Follow = Callable[..., FollowedWindow]
 _CLUSTER = Ref(Kind.CLUSTER)
 _NOT_MEASURED = re.compile(r"\bnan\b|\b(?:the|this) lab\b|\d+ (?:connections?|clients?)\b|to correct", re.IGNORECASE)
@@ -83,8 +85,6 @@ def _wrong_texts(widget: QWidget) -> Iterator[str]:
     return filter(_NOT_MEASURED.search, (*drawn_text(widget).split("|"), *hints(widget)))
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_later(
     qtbot: QtBot, follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -171,8 +171,6 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     assert graphs.graphs[2].when_empty == "Not recorded"
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_when_the_node_is_back(
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -243,7 +241,6 @@ def _leave_other_conditions(dialog: QDialog) -> None:
     shown["Back"].click()
 
 
-@pytest.mark.thorough
 def test_every_command_does_something_or_says_why_not_and_none_changes_the_cluster(
     qtbot: QtBot, follow: Follow, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
@@ -307,7 +304,6 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     assert not followed.app.errors.traces
 
 
-@pytest.mark.thorough
 def test_rehearse_from_here_opens_a_lab_of_the_moment_with_the_change(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -339,7 +335,6 @@ def test_rehearse_from_here_opens_a_lab_of_the_moment_with_the_change(
     assert len(list(followed.rehearsals[0].parent.glob("*.hvlab"))) == 2
 
 
-@pytest.mark.thorough
 def test_refusal_is_shown_until_the_user_tries_again(qtbot: QtBot, follow: Follow, record: ClusterRecord) -> None:
     followed = follow(record)
     tries = []
@@ -364,7 +359,6 @@ class _DeniedSource(SteppedSource):
         deliver(ConnectionTrouble(TroubleKind.DENIED, "Access is denied.", is_final=True))
 
 
-@pytest.mark.thorough
 def test_failed_connection_says_why_and_can_be_tried_again(
     qtbot: QtBot, newcomer: Newcomer, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

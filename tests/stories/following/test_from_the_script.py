@@ -21,7 +21,7 @@ from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.real_cluster.scripted_cluster import AsSteppedSource, RealScript, ScriptedCluster, small_record
 
-pytestmark = needs_powershell
+pytestmark = [pytest.mark.slow, needs_powershell]
 HV01, HV02, HV03 = map(NodeId, range(3))
 _MAX_STRIDES = 40
 
@@ -37,8 +37,6 @@ def _states(cluster: Cluster) -> dict[str, object]:
     return nodes | {vm.guid.lower(): (vm.name, vm.state, cluster.nodes[vm.owner].name) for vm in cluster.vms.values()}
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_window_and_replay_equal_the_simulation_after_a_migration_a_drain_a_silence_and_a_crash(
     qtbot: QtBot, scripted: ScriptedCluster, follow: Callable[..., FollowedWindow]
 ) -> None:

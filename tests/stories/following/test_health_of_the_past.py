@@ -13,7 +13,7 @@ from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from tests.harness.real_cluster.mornings import few_vms
 from tests.harness.window.user_actions import select_object, visible_question
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def health_page(followed):

@@ -36,6 +36,8 @@ from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.live_dialogs import chart_of
 from tests.harness.window.user_actions import is_accepted, press, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 Follow = Callable[..., FollowedWindow]
 _ONLY_SIMULATED = re.compile(r"\bnan\b|S-1-5|clients|connections?\b|video|balloon|simulate|the clock", re.IGNORECASE)
 
@@ -71,7 +73,6 @@ def _open_task(followed: FollowedWindow, task: int) -> None:
     followed.panes.tasks.opened.emit(Ref(Kind.TASK, task))
 
 
-@pytest.mark.thorough
 def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -104,7 +105,6 @@ def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     assert "SQL01 runs on HV03" in _text(dialog)
 
 
-@pytest.mark.thorough
 def test_migration_without_counters_has_only_percentage_and_network_and_outlives_its_vm(
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -135,8 +135,6 @@ def test_migration_without_counters_has_only_percentage_and_network_and_outlives
     assert "SQL01 has moved from HV01 to HV03" in _text(visible_widget(followed.app, MigrateDialog))
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -173,7 +171,6 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     assert f"{row.name} moved to " in moved and f"{row.takes} in all" in moved
 
 
-@pytest.mark.thorough
 def test_plan_to_balance_gets_the_color_of_its_trial(qtbot: QtBot, follow: Follow, record: ClusterRecord) -> None:
     followed = follow(record)
     followed.read(10)
@@ -199,7 +196,6 @@ def _minimum_is_lowered(lab: ClusterRecord) -> bool:
     return any(vm.name == "RDS01" and vm.memory.settings.least_bytes == 8 * GIB for vm in lab.vms)
 
 
-@pytest.mark.thorough
 def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cluster(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:
@@ -232,8 +228,6 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
     assert followed.simulated.world.cluster.record() == before
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_node(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:

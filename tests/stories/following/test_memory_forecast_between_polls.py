@@ -10,8 +10,9 @@ from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_new_demand_of_a_neighbor_does_not_discard_the_forecast(qtbot, follow):
     neighbor = dynamic_guest(1)
     followed = follow(memory_record([dynamic_guest(0), neighbor]))

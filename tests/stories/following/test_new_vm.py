@@ -16,7 +16,7 @@ from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
 from tests.harness.window.user_actions import press_main, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 ISO = "C:\\ClusterStorage\\Volume1\\setup.iso"
 
 

@@ -23,6 +23,8 @@ from hvgui.lab.running.session import Session
 from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.user_actions import trigger
 
+pytestmark = pytest.mark.slow
+
 Way = Callable[[MainWindow, Path], object]
 
 
@@ -82,7 +84,6 @@ def _assert_still_recorded(followed: FollowedWindow) -> None:
     assert followed.bridge.following.recording is not None
 
 
-@pytest.mark.quick_cases("open")
 @pytest.mark.parametrize("way", WAYS)
 def test_each_way_asks_and_offers_a_new_window(
     qtbot: QtBot, followed: FollowedWindow, lab: Path, monkeypatch: pytest.MonkeyPatch, way: str
@@ -104,7 +105,6 @@ def test_each_way_asks_and_offers_a_new_window(
         Session.open(Path(started[0])).close()
 
 
-@pytest.mark.thorough
 def test_lab_takes_the_place_of_the_cluster_if_the_user_says_so(
     qtbot: QtBot, followed: FollowedWindow, lab: Path
 ) -> None:
@@ -114,14 +114,12 @@ def test_lab_takes_the_place_of_the_cluster_if_the_user_says_so(
     assert followed.source.is_closed
 
 
-@pytest.mark.thorough
 def test_enter_stays_with_the_cluster_when_another_is_to_be_followed(followed: FollowedWindow) -> None:
     followed.app.open(WhatToOpen(is_practice=True))
     _press_enter(_question(followed.window))
     _assert_still_recorded(followed)
 
 
-@pytest.mark.thorough
 def test_second_start_on_the_recording_leaves_it_running(
     qtbot: QtBot, followed: FollowedWindow, styled_application: QApplication
 ) -> None:

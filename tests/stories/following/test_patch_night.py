@@ -19,7 +19,7 @@ from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.user_actions import run_command, visible_question, visible_widget
 
 Follow = Callable[..., FollowedWindow]
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 class Night:

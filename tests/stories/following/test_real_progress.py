@@ -20,7 +20,7 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.stories.following.test_carrying_out import Administrator
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

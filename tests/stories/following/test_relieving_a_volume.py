@@ -28,7 +28,7 @@ from tests.harness.window.table_rows import tick_only
 from tests.harness.window.user_actions import run_command, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

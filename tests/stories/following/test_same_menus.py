@@ -16,6 +16,8 @@ from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.user_actions import run_command
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "article-lab"
 _ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.daily-report", "file.steps", "vm.connect"}
 
@@ -51,7 +53,6 @@ def _menus(app: Application) -> dict[tuple[Kind, str], list[str]]:
     return entries
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["todays-business", "hyperconverged"])
 def test_followed_cluster_has_the_menus_of_its_lab(
     qtbot: QtBot, follow: Callable[..., FollowedWindow], app: Application, name: str

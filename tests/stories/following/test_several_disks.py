@@ -11,8 +11,9 @@ from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.window.user_actions import visible_widget
 from tests.stories.following.test_carrying_out import Administrator
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_ticked_vms_get_their_disks_one_after_the_other(qtbot, follow):
     admin = Administrator(qtbot, follow, small_record(), None, is_practice=True)
     admin.allow()

@@ -17,7 +17,7 @@ from tests.harness.real_cluster.stopped_roles import with_off, with_stopped_role
 from tests.harness.window.user_actions import select_object, visible_question
 from tests.stories.following.test_carrying_out import Administrator
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 RECORD = with_off(small_record(), 3)
 TWO_DISKS = RECORD.vms[3]

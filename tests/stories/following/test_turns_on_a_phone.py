@@ -10,7 +10,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from tests.harness.real_cluster.own_servers import MailServer
 from tests.stories.following.test_patch_night import Follow, Night
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def test_each_turn_is_sent_once(qtbot: QtBot, follow: Follow) -> None:

@@ -18,7 +18,7 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.window.drawn_text import drawn_text
 from tests.harness.window.user_actions import label_text, run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 _CLUSTER = Ref(Kind.CLUSTER)
 _VOLUME = Ref(Kind.VOLUME, 0)
 

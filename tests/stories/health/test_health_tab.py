@@ -25,6 +25,8 @@ from tests.harness.window.user_actions import (
     visible_question,
 )
 
+pytestmark = pytest.mark.slow
+
 NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 _ISO = "local-iso:app07"
 
@@ -87,8 +89,6 @@ def story(qtbot: QtBot, styled_application: QApplication) -> Iterator[Story]:
     app.deleteLater()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, story: Story) -> None:
     app, findings = story.app, story.list
     critical = story.checked().count(HealthSeverity.CRITICAL)
@@ -160,8 +160,6 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     assert story.details.ref.kind is Kind.POOL
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, story: Story) -> None:
     findings, serious = story.list, story.list.groups[0]
     story.until(lambda: len(serious.findings) == 9)

@@ -1,5 +1,6 @@
 """A user follows Health's card on sites to enter what Windows doesn't know."""
 
+import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QCheckBox, QLabel
 
@@ -7,6 +8,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.shell.application import Application
 from tests.harness.inventories.stretched_cluster import stretched_inventory
 from tests.harness.window.user_actions import press, visible_page
+
+pytestmark = pytest.mark.slow
 
 
 def test_card_opens_the_settings_of_the_san_and_then_has_its_answer(qtbot, styled_application, tmp_path):

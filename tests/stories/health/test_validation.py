@@ -30,6 +30,8 @@ from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.clusters.first_lab import first_lab
 from tests.harness.window.user_actions import reveal, trigger, visible_widget
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -139,7 +141,6 @@ def test_node_that_is_down_is_the_answer_and_is_listed_once(qtbot: QtBot, furnis
         assert not tree.visualItemRect(tree.currentItem()).isEmpty()
 
 
-@pytest.mark.thorough
 def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: Furnish, browser: Browser) -> None:
     app = furnished(first_lab())
     assert app.session is not None
@@ -164,7 +165,6 @@ def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: 
     assert browser.opened == [str(last_report(app.session.path))]
 
 
-@pytest.mark.thorough
 def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) -> None:
     panel = _opened(qtbot, furnished(first_lab()))
     skipping = _report(qtbot, panel)
@@ -189,7 +189,6 @@ def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, fur
     assert panel.banner.property("unknown") and panel.map.isVisible()
 
 
-@pytest.mark.thorough
 def test_arrow_keys_go_through_the_parts_whose_buttons_stay_in_place(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(first_lab())
     app.window.activateWindow()
@@ -232,7 +231,6 @@ def test_cancel_marks_remaining_tests_as_canceled(
     assert panel.again.isEnabled()
 
 
-@pytest.mark.thorough
 def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(first_lab())
     assert app.session is not None
@@ -252,7 +250,6 @@ def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished
     assert "ours.html" in panel.message.text()
 
 
-@pytest.mark.thorough
 def test_lab_is_closed_while_the_tests_run(qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(first_lab())
     _wait_for_cancel_at_the_third_test(monkeypatch)

@@ -40,6 +40,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -120,7 +122,6 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     assert page.list.isVisible() and card.isVisible() and not panel.isVisible()
 
 
-@pytest.mark.thorough
 def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record((small_vm(0, 0), small_vm(1, 1)), 3))
     window = app.window
@@ -161,7 +162,6 @@ def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qt
     assert panel.picture.nodes.cards.is_after and not panel.controls.before_entry.isChecked()
 
 
-@pytest.mark.thorough
 def test_cases_are_counted_as_unknown_if_a_vm_may_be_running(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=2, flaws=())
     OMISSIONS["without the state of one VM"](inventory)
@@ -170,7 +170,6 @@ def test_cases_are_counted_as_unknown_if_a_vm_may_be_running(qtbot: QtBot, furni
     assert panel.answer.text.endswith("2 of 2 cases unknown")
 
 
-@pytest.mark.thorough
 def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record((small_vm(0, 0), small_vm(1, 1)), 2))
     panel = _open(app, node_ref(1), "cluster.what-if")
@@ -194,7 +193,6 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
     assert not panel.try_it.isEnabled() and not panel.export.report.isEnabled() and not panel.next_step.isVisible()
 
 
-@pytest.mark.thorough
 def test_all_cases_of_kind_a_pool_are_listed_worst_first_and_saved(
     qtbot: QtBot, furnished: Furnish, browser: Browser, tmp_path: Path
 ) -> None:
@@ -229,7 +227,6 @@ def test_all_cases_of_kind_a_pool_are_listed_worst_first_and_saved(
     assert Path(browser.opened[0]).read_bytes() == (tmp_path / "all.html").read_bytes()
 
 
-@pytest.mark.thorough
 def test_cancel_keeps_the_results_and_leaving_ends_the_work(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(generate_cluster(40, 320, PROFILES["2022"]))
     panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")
@@ -256,7 +253,6 @@ def test_cancel_keeps_the_results_and_leaving_ends_the_work(qtbot: QtBot, furnis
     qtbot.waitUntil(lambda: app.window.findChild(WhatIfPanel) is None)
 
 
-@pytest.mark.thorough
 def test_check_of_the_hidden_findings_waits_for_what_if(
     qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
 ) -> None:

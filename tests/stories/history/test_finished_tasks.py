@@ -28,7 +28,7 @@ from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ShutDownVm
 from tests.harness.window.user_actions import press, reveal, visible_widget
 
-pytestmark = pytest.mark.usefixtures("first_sample")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_sample")]
 
 FS, WEB = VmId(0), VmId(1)
 
@@ -103,7 +103,6 @@ def same_graph(one: MigrationSeries | None, other: MigrationSeries | None) -> bo
     )
 
 
-@pytest.mark.thorough
 def test_finished_migrations_keep_their_rows_and_graphs(context: Story, tmp_path: Path) -> None:
     context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
     first, first_end_ns = context.rows(), context.bridge.time_ns
@@ -151,7 +150,6 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Story, tmp_path
     all_is_there()
 
 
-@pytest.mark.thorough
 def test_details_of_a_task_without_a_job_follow_it_to_its_end(context: Story) -> None:
     context.ask(ShutDownVm(WEB))
     context.until(lambda: bool(context.rows()))
@@ -173,7 +171,6 @@ def test_details_of_a_task_without_a_job_follow_it_to_its_end(context: Story) ->
     assert not dialog.isVisible()
 
 
-@pytest.mark.thorough
 def test_released_lab_lists_tasks_from_its_events(context: Story, tmp_path: Path) -> None:
     released = Path(__file__).resolve().parents[2] / "data" / "labs" / "1-r2-article.hvlab"
     path = Path(shutil.copyfile(released, tmp_path / "released.hvlab"))

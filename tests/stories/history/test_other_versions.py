@@ -5,6 +5,7 @@ import sqlite3
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
 
@@ -19,6 +20,8 @@ from hvgui.requests.vms.lifecycle import PauseVm
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.user_actions import trigger
+
+pytestmark = pytest.mark.slow
 
 VM = VmId(0)
 

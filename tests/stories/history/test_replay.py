@@ -18,6 +18,8 @@ from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.answers.replayed_outages import cluster_with, vm_on
 from tests.harness.window.user_actions import select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "todays-business"
 SHORTER_WAIT = "Wait 30 s for an isolated node: 3 min 30 s less for every VM"
 
@@ -64,7 +66,6 @@ def after_a_crash(qtbot, furnished):
     return app
 
 
-@pytest.mark.thorough
 def test_a_trainer_fails_a_node_and_tries_a_shorter_wait(qtbot, monkeypatch, furnished, other_windows):
     app = after_a_crash(qtbot, furnished)
     panel = open_panel(qtbot, app)
@@ -84,7 +85,6 @@ def test_a_trainer_fails_a_node_and_tries_a_shorter_wait(qtbot, monkeypatch, fur
     assert visible_widget(app, ReplayPanel).sentence.text().startswith("None of the changes")
 
 
-@pytest.mark.thorough
 def test_answers_are_kept_and_a_question_is_canceled_when_the_user_moves_on(qtbot, monkeypatch, furnished):
     app = after_a_crash(qtbot, furnished)
     panel = open_panel(qtbot, app)
@@ -108,8 +108,6 @@ def test_answers_are_kept_and_a_question_is_canceled_when_the_user_moves_on(qtbo
     qtbot.waitUntil(slow.cancelled)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_the_crash_of_the_practice_cluster_is_replayed(qtbot, monkeypatch, follow, other_windows):
     followed = follow(practice_record(), is_practice=True)
     followed.read(40)
@@ -127,7 +125,6 @@ def test_the_crash_of_the_practice_cluster_is_replayed(qtbot, monkeypatch, follo
     assert down_seconds(followed.app) == pytest.approx(happened, abs=10)
 
 
-@pytest.mark.thorough
 def test_three_changes_are_in_sight_below_try_this_in_a_small_window(qtbot, app):
     app.window.resize(1280, 772)
     activity = app.window.panes.activity

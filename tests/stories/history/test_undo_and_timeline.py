@@ -55,7 +55,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.usefixtures("first_sample")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_sample")]
 
 
 class Story:
@@ -183,7 +183,6 @@ def test_undo_and_redo_shortcuts_name_their_action(story: Story) -> None:
     story.until(lambda: story.vm(vm).state is VmState.PAUSED)
 
 
-@pytest.mark.thorough
 def test_one_undo_reverts_the_speed_of_all_links(story: Story) -> None:
     def speeds() -> list[float]:
         return [link.bytes_per_second for key, link in story.bridge.cluster.links.items() if key[1] == 0]
@@ -201,7 +200,6 @@ def test_one_undo_reverts_the_speed_of_all_links(story: Story) -> None:
     assert story.timeline.undo_title is None
 
 
-@pytest.mark.thorough
 def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(story: Story) -> None:
     assert story.window.panes is not None
     panes, vm = story.window.panes, story.running()[0]
@@ -258,7 +256,6 @@ def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(stor
     story.until(lambda: story.action("vm.pause").isEnabled())
 
 
-@pytest.mark.thorough
 def test_strip_supports_drag_click_zoom_and_keyboard(story: Story) -> None:
     vm = story.running()[0]
     story.play_to(20)
@@ -305,7 +302,6 @@ def test_strip_supports_drag_click_zoom_and_keyboard(story: Story) -> None:
     assert strip.accessibleName() == "Timeline"
 
 
-@pytest.mark.thorough
 def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) -> None:
     first, second = story.running()[:2]
     story.play_to(10)
@@ -373,7 +369,6 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     branches.close()
 
 
-@pytest.mark.thorough
 def test_an_open_migration_dialog_returns_to_its_form_after_an_undo(story: Story) -> None:
     vm = story.running()[0]
     story.window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, story.other_node(vm))
@@ -393,7 +388,6 @@ def test_an_open_migration_dialog_returns_to_its_form_after_an_undo(story: Story
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_migrate_dialog_is_disabled_while_the_past_is_shown(story: Story) -> None:
     vm = story.running()[0]
     story.play_to(5)
@@ -407,7 +401,6 @@ def test_migrate_dialog_is_disabled_while_the_past_is_shown(story: Story) -> Non
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_look_back_and_return_while_the_clock_runs(story: Story) -> None:
     story.bridge.session.set_speed(60.0)
     story.bridge.session.play()
@@ -419,7 +412,6 @@ def test_look_back_and_return_while_the_clock_runs(story: Story) -> None:
     assert story.bridge.time_ns > 5 * NANOSECONDS
 
 
-@pytest.mark.thorough
 def test_another_lab_is_opened_while_the_past_is_shown(story: Story, tmp_path: Path) -> None:
     story.play_to(5)
     story.give("time.branches")
@@ -437,7 +429,6 @@ def test_another_lab_is_opened_while_the_past_is_shown(story: Story, tmp_path: P
     story.until(lambda: story.vm(vm).state is VmState.RUNNING)
 
 
-@pytest.mark.thorough
 def test_damaged_lab_offers_recovery(story: Story, tmp_path: Path) -> None:
     story.play_to(20)
     vm = story.running()[0]
@@ -473,7 +464,6 @@ def test_recovery_names_the_folder_when_the_lab_has_a_relative_path(story: Story
     assert f"In {Path.cwd()}" in [line.whole_text() for line in dialog.findChildren(ElidedLabel)]
 
 
-@pytest.mark.thorough
 def test_file_of_another_program_gives_an_error_and_no_recovery_offer(story: Story, tmp_path: Path) -> None:
     foreign = tmp_path / "foreign.hvlab"
     foreign.write_bytes(b"not a lab" * 400)
@@ -482,7 +472,6 @@ def test_file_of_another_program_gives_an_error_and_no_recovery_offer(story: Sto
     assert story.window.findChild(RecoverDialog) is None
 
 
-@pytest.mark.thorough
 def test_lab_open_elsewhere_is_read_only_and_says_so(story: Story, tmp_path: Path) -> None:
     shared = tmp_path / "shared.hvlab"
     other = Session.new(small_record(), path=shared)
@@ -515,7 +504,6 @@ def test_saving_resumes_by_itself_in_a_paused_lab_when_its_disk_has_room(
     assert (session.why_lost, read_lab(session.path).last_command) == ("", 1)
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows does not let an open file be deleted")
 def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     story: Story, tmp_path: Path, expect_log: Expectation
@@ -546,7 +534,6 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     story.until(lambda: any(label.text().endswith("saved.hvlab") for label in details.findChildren(QLabel)))
 
 
-@pytest.mark.thorough
 def test_vm_graphs_survive_reopening_the_lab(story: Story, tmp_path: Path) -> None:
     """After two simulated minutes and reopening, the graphs show them, both in the present and at any past moment."""
     vm, path = story.running()[0], tmp_path / "kept.hvlab"
@@ -572,7 +559,6 @@ def test_vm_graphs_survive_reopening_the_lab(story: Story, tmp_path: Path) -> No
     story.until(story.is_present)
 
 
-@pytest.mark.thorough
 def test_open_graphs_draw_history_as_it_loads_while_paused(story: Story, tmp_path: Path) -> None:
     path = tmp_path / "kept.hvlab"
     story.play_to(90)
@@ -592,7 +578,6 @@ def test_open_graphs_draw_history_as_it_loads_while_paused(story: Story, tmp_pat
     panel.deleteLater()
 
 
-@pytest.mark.thorough
 def test_slow_look_back_shows_progress_and_can_be_canceled(story: Story, tmp_path: Path) -> None:
     path = tmp_path / "far.hvlab"
     session = Session.new(small_record(), path=path)
@@ -626,8 +611,6 @@ def test_slow_look_back_shows_progress_and_can_be_canceled(story: Story, tmp_pat
     story.pause_vm(story.running()[0])
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_largest_sample_is_rewound_in_the_window(story: Story) -> None:
     story.window.services.open_sample("todays-maximum")
     story.until(lambda: story.app.bridge is not None and len(story.app.bridge.cluster.vms) == 8_000)
@@ -651,7 +634,6 @@ def test_largest_sample_is_rewound_in_the_window(story: Story) -> None:
     assert panes.model.index_of_ref(vm_ref(vm)).siblingAtColumn(1).data() == "Paused"
 
 
-@pytest.mark.thorough
 def test_timeline_menu_goes_to_one_of_many_commands_at_the_same_time(story: Story) -> None:
     vm = story.running()[0]
     for _ in range(12):

@@ -35,6 +35,8 @@ from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.page_checks import MIN_PICTURE_PIXELS
 from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 EVENTS = Ref(Kind.EVENTS)
 
 
@@ -170,7 +172,6 @@ def test_night_is_listed_newest_first_and_saved_as_a_report(
     assert "<td>APP7</td>" in (tmp_path / "ticket.html").read_text(encoding="utf-8")
 
 
-@pytest.mark.thorough
 def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
     morning: Morning, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -190,7 +191,6 @@ def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
     assert "HOST1 was drained" in morning.sentence
 
 
-@pytest.mark.thorough
 def test_night_is_not_quiet_while_a_node_stays_down(morning: Morning, monkeypatch: pytest.MonkeyPatch) -> None:
     node = replace(crash().parts[0], spans=(span(SpanState.DOWN, 0, None),))
     night = night_of(replace(crash(), parts=(node,)))
@@ -202,7 +202,6 @@ def test_night_is_not_quiet_while_a_node_stays_down(morning: Morning, monkeypatc
     assert "HOST3 crashed" in morning.sentence
 
 
-@pytest.mark.thorough
 def test_cause_is_among_the_first_evidence_and_names_stay_text_in_tooltips(
     qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -224,7 +223,6 @@ def test_cause_is_among_the_first_evidence_and_names_stay_text_in_tooltips(
     tip.close()
 
 
-@pytest.mark.thorough
 def test_outage_of_a_followed_cluster_leads_to_its_recorded_moment(
     qtbot: QtBot, follow: Callable[..., FollowedWindow]
 ) -> None:
@@ -242,7 +240,6 @@ def test_outage_of_a_followed_cluster_leads_to_its_recorded_moment(
     assert "NODE1" in morning.sentence
 
 
-@pytest.mark.thorough
 def test_long_line_of_the_list_is_wrapped(qtbot: QtBot, morning: Morning, monkeypatch: pytest.MonkeyPatch) -> None:
     morning.hear(monkeypatch, night_of(replace(crash(), vms=())))
     entries = morning.visit().list
@@ -253,7 +250,6 @@ def test_long_line_of_the_list_is_wrapped(qtbot: QtBot, morning: Morning, monkey
     assert " ".join(entries.lines_of(0)) == "03:12:00. It isn't known whether VMs were interrupted"
 
 
-@pytest.mark.thorough
 def test_imported_logs_are_not_interpreted_on_the_main_thread(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
@@ -282,7 +278,6 @@ def test_imported_logs_are_not_interpreted_on_the_main_thread(
     assert threading.main_thread() not in threads
 
 
-@pytest.mark.thorough
 def test_only_further_changes_count_as_new(morning: Morning, monkeypatch: pytest.MonkeyPatch) -> None:
     changes = next(account for account in evening() if account.kind is IncidentKind.CHANGES)
     morning.hear(monkeypatch, night_of(changes))
@@ -293,7 +288,6 @@ def test_only_further_changes_count_as_new(morning: Morning, monkeypatch: pytest
     assert morning.header.endswith(": 2 changes.")
 
 
-@pytest.mark.thorough
 def test_outage_that_a_lab_begins_in_has_no_moment_to_go_to(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

@@ -29,6 +29,8 @@ from tests.harness.real_cluster.followed_window import FollowedWindow
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.window.user_actions import label_text, select_object
 
+pytestmark = pytest.mark.slow
+
 EVENTS = Ref(Kind.EVENTS)
 
 
@@ -46,7 +48,6 @@ def ids_in(events: WindowsEventList) -> set[int]:
     return {event.number for event in events.model.rows}
 
 
-@pytest.mark.thorough
 def test_all_events_lists_what_windows_logged(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     panes = app.window.panes
     panes.show_tab(EVENTS, "events")
@@ -77,7 +78,6 @@ def test_all_events_lists_what_windows_logged(qtbot: QtBot, app: Application, tm
     assert panes.cluster_view.cluster.vms[panes.details.ref.vm].name == "FILES2"
 
 
-@pytest.mark.thorough
 def test_message_is_searched_and_shown_whole_as_text(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:
@@ -96,7 +96,6 @@ def test_message_is_searched_and_shown_whole_as_text(
     assert events.findChild(QLabel, "windows event").textFormat() is Qt.TextFormat.PlainText
 
 
-@pytest.mark.thorough
 def test_vm_node_and_volume_show_their_own_events(qtbot: QtBot, app: Application, bad_night: ClusterRecord) -> None:
     panes = app.window.panes
     vms = {vm.name: vm_ref(vm.id) for vm in bad_night.vms}
@@ -112,7 +111,6 @@ def test_vm_node_and_volume_show_their_own_events(qtbot: QtBot, app: Application
         qtbot.waitUntil(lambda events=events, ids=ids: ids_in(events) == ids)
 
 
-@pytest.mark.thorough
 def test_repeats_are_one_entry_and_no_moment_seems_to_lie_ahead(app: Application) -> None:
     select_object(app, EVENTS)
     panes = app.window.panes
@@ -135,7 +133,6 @@ def test_repeats_are_one_entry_and_no_moment_seems_to_lie_ahead(app: Application
     assert "24 times" in label_text(page, "incident sentence")
 
 
-@pytest.mark.thorough
 def test_simulated_crash_has_no_date_that_competes_with_the_logs(qtbot: QtBot, app: Application) -> None:
     select_object(app, EVENTS)
     rows = app.window.panes.details.shown_tab.list.rows
@@ -148,7 +145,6 @@ def test_simulated_crash_has_no_date_that_competes_with_the_logs(qtbot: QtBot, a
     assert label_text(app.window, "clock").startswith("Thu 22 Oct, ")
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("state", "expected"),
     [(VmState.RUNNING, ""), (VmState.CRITICAL, "VM00: Failed"), (VmState.PAUSED_CRITICAL, "VM00: Paused")],
@@ -164,7 +160,6 @@ def test_status_line_names_what_was_already_failed(
     assert line.isVisible() is bool(expected)
 
 
-@pytest.mark.thorough
 def test_status_line_names_a_vm_without_its_network(furnished: Callable[[ClusterRecord], Application]) -> None:
     record = small_record((replace(small_vm(), adapters=(NetworkAdapter("Network Adapter", "", CLIENTS),)),))
     links = tuple(replace(link, up=link.network != CLIENTS) for link in record.links)
@@ -173,7 +168,6 @@ def test_status_line_names_a_vm_without_its_network(furnished: Callable[[Cluster
     assert app.window.panes.page.status_line.sentence.startswith("3 objects need attention. VM00: No network.")
 
 
-@pytest.mark.thorough
 def test_status_line_names_each_failed_vm_once(furnished: Callable[[ClusterRecord], Application]) -> None:
     vms = tuple(replace(small_vm(number, state=VmState.CRITICAL), is_failed=True) for number in range(2))
     app = furnished(small_record(vms))
@@ -181,7 +175,6 @@ def test_status_line_names_each_failed_vm_once(furnished: Callable[[ClusterRecor
     assert app.window.panes.page.status_line.sentence == "2 objects need attention. VM00: Failed. VM01: Failed."
 
 
-@pytest.mark.thorough
 def test_events_of_a_followed_cluster_arrive_and_leave_the_selection(
     qtbot: QtBot, follow: Callable[..., FollowedWindow]
 ) -> None:

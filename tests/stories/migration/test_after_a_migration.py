@@ -39,7 +39,7 @@ def test_task_that_lost_connections_has_no_green_check_mark(qtbot: QtBot, furnis
     qtbot.waitUntil(lambda: [icon(None, model.record(row))[1] for row in model.rows] == [Rating.WARNING, Rating.GOOD])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_the_link_of_a_task_is_underlined(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(first_lab())
     app.window.resize(1280, 772)
@@ -56,7 +56,7 @@ def test_only_the_link_of_a_task_is_underlined(qtbot: QtBot, furnished: Furnish)
     assert max(row.count(colors().accent) for row in rows) >= view.fontMetrics().horizontalAdvance("Cancel") - 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_overview_has_migrations_and_storage_after_the_lab_is_reopened(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("article-lab"))
     before, path = app.bridge, app.session.path

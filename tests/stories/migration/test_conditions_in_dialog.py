@@ -17,7 +17,7 @@ LOSES_NETWORK = "M6"
 """The check only warns of the target's private switch, but the forecast shows that the VM stays cut off."""
 
 
-@pytest.mark.quick_cases("M9")
+@pytest.mark.slow(but=["M9"])
 @pytest.mark.parametrize("name", CASES)
 def test_dialog_tells_the_condition(name, qtbot, furnished, tmp_path):
     case = CASES[name]

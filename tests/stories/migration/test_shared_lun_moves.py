@@ -71,7 +71,7 @@ def _without_volumes() -> ClusterRecord:
     return replace(record, volumes=(), luns=luns, shared_volumes_enabled=False)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_enabling_shared_volumes_requires_accepting_the_notice(qtbot: QtBot, furnished: Furnish) -> None:
     made = furnished(_without_volumes())
     registry, panes = made.window.registry, made.window.panes

@@ -18,7 +18,7 @@ from hvgui.requests.failover.affinity import AddAffinityRule
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.user_actions import cluster_of, press, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 _LOW_SCREEN = (1188, 680)
 """The size of a dialog at 1366x768."""
 

@@ -23,6 +23,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -57,7 +59,6 @@ def test_network_role_and_link_latency_are_changed(qtbot: QtBot, furnished: Furn
     qtbot.waitUntil(lambda: cluster_of(app).links[(NodeId(1), NetworkId(0))].latency_seconds < 0.5)
 
 
-@pytest.mark.thorough
 def test_address_is_entered_and_a_conflict_is_reported(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=2))
     cluster = cluster_of(app)
@@ -71,7 +72,6 @@ def test_address_is_entered_and_a_conflict_is_reported(qtbot: QtBot, furnished: 
     qtbot.waitUntil(lambda: cluster.links[(NodeId(1), NetworkId(0))].address == wanted)
 
 
-@pytest.mark.thorough
 def test_lun_is_hidden_from_a_node_and_storage_loses_cluster_support(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     cluster = cluster_of(app)

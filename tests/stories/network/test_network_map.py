@@ -25,6 +25,8 @@ from tests.harness.engine.engine_world import lab_record
 from tests.harness.window.failure_dialog import simulate_failure
 from tests.harness.window.user_actions import label_text, reveal, trigger
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -58,7 +60,6 @@ def test_a_link_is_cut_and_restored_on_the_map(qtbot: QtBot, furnished: Furnish)
     qtbot.waitUntil(lambda: "The link is down" not in view.text_of(view.current))
 
 
-@pytest.mark.thorough
 def test_links_of_a_node_without_power_are_down_on_the_map_and_in_the_list(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     view = _map(app)
@@ -85,7 +86,6 @@ def _description_without_choice(view: NetworkMap) -> str:
     return words
 
 
-@pytest.mark.thorough
 def test_a_migration_is_seen_on_its_link(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record())
     view = _map(app)
@@ -99,7 +99,6 @@ def test_a_migration_is_seen_on_its_link(qtbot: QtBot, furnished: Furnish) -> No
     assert view.traffic[(NodeId(0), NetworkId(0))].share_of(links[(NodeId(0), NetworkId(0))]) < 0.1
 
 
-@pytest.mark.thorough
 def test_arrow_keys_move_over_nodes_and_links_and_enter_opens(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     view = _map(app)
@@ -118,7 +117,6 @@ def test_arrow_keys_move_over_nodes_and_links_and_enter_opens(qtbot: QtBot, furn
         assert view.current == network, "the map follows the tree"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("nodes", [2, 64])
 def test_every_link_can_be_pointed_at(qtbot: QtBot, furnished: Furnish, nodes: int) -> None:
     app = furnished(lab_record(replace(small_vm()), nodes=nodes))

@@ -22,6 +22,8 @@ from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.user_actions import visible_widget
 
+pytestmark = pytest.mark.slow
+
 FS01 = VmId(0)
 NODE2 = NodeId(1)
 
@@ -87,7 +89,6 @@ def test_at_most_two_nodes_are_drawn_and_no_vm_is_left_uncounted(node_count, vm_
     assert 1 + sum(len(places.neighbors) + places.more_count for places in layout.nodes.values()) == vm_count
 
 
-@pytest.mark.thorough
 def test_tab_follows_the_vm_that_moved_last(qtbot, furnished):
     app = furnished(load_sample("article-lab").record)
     tab = _open_tab(app)
@@ -113,7 +114,6 @@ def test_tab_follows_the_vm_that_moved_last(qtbot, furnished):
     assert (tab.picture.story.known.port, tab.picture.story.old_port) == (1, None)
 
 
-@pytest.mark.thorough
 def test_lab_that_names_no_switch_has_no_such_tab(furnished):
     app = furnished(small_record())
     app.window.services.show_tab(Ref(Kind.NETWORKS), "switch")

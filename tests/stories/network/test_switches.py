@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog
 from pytestqt.qtbot import QtBot
@@ -14,6 +15,8 @@ from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.application import Application
 from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
 from tests.harness.window.user_actions import cluster_of, main_button, press, trigger, visible_page
+
+pytestmark = pytest.mark.slow
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -21,6 +21,8 @@ from hvgui.requests.verdicts.node_statements import quorum_statement
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.inventories.barely_read import barely_read, barely_read_record
 
+pytestmark = pytest.mark.slow
+
 
 def _capacity(folder, inventory):
     """Return the report, and the option that changes nothing."""

@@ -26,6 +26,8 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.inventories.barely_read import barely_read, barely_read_record
 from tests.harness.window.user_actions import label_text
 
+pytestmark = pytest.mark.slow
+
 
 def _without_third_node(folder):
     inventory = barely_read()
@@ -34,7 +36,6 @@ def _without_third_node(folder):
     return barely_read_record(folder, inventory)
 
 
-@pytest.mark.thorough
 def test_unread_node_has_no_settings_or_traffic_as_facts(qtbot, furnished, tmp_path):
     app = furnished(_without_third_node(tmp_path))
     view = app.window.context.cluster_view
@@ -64,7 +65,6 @@ def test_nothing_of_a_copy_counts_as_entered_until_it_is_changed(tmp_path):
     assert mark_of(cluster, Input.VM_PROCESSORS, replace(copy, vcpus=1)).source is Source.ENTERED
 
 
-@pytest.mark.thorough
 def test_reading_that_only_fills_a_gap_gives_a_reason_for_a_new_lab(qtbot, tmp_path):
     inventory = barely_read()
     del inventory["vms"][0]["HardDrives"][0]["Size"]
@@ -84,7 +84,6 @@ def test_reading_that_only_fills_a_gap_gives_a_reason_for_a_new_lab(qtbot, tmp_p
         assert [page.list.topLevelItem(row).text(1) for row in range(page.list.topLevelItemCount())] == names
 
 
-@pytest.mark.thorough
 def test_share_is_on_no_san(furnished, tmp_path):
     record = barely_read_record(tmp_path)
     share = replace(record.volumes[0], share=r"\\fs1\vms")

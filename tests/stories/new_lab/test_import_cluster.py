@@ -19,7 +19,10 @@ from hvgui.gui.widgets.form_dialog import FormDialog
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.window.user_actions import cluster_of, press, run_command, visible_page, visible_widget
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell"),
+]
 
 
 @pytest.fixture

@@ -21,6 +21,8 @@ from tests.harness.files.rvtools_export import rvtools_sheets
 from tests.harness.files.workbook_writing import write_workbook
 from tests.harness.window.user_actions import wait_for_color
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def app_without_lab(qtbot: QtBot, styled_application: QApplication) -> Iterator[Application]:
@@ -83,7 +85,6 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
     assert len(cluster.vms) == 58
 
 
-@pytest.mark.thorough
 def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -111,7 +112,6 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     assert (len(pool.drives), {one.resiliency for one in pool.volumes}) == (24, {Resiliency.DUAL_PARITY})
 
 
-@pytest.mark.thorough
 def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Maschine;Kerne;Speicher GB\nA;2;4,5\nB;4;16\n")
@@ -132,7 +132,6 @@ def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Ap
     again.reject()
 
 
-@pytest.mark.thorough
 def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -160,7 +159,6 @@ def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -191,7 +189,6 @@ def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_answer_that_refuses_the_table_can_be_taken_back(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
@@ -228,7 +225,6 @@ def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) 
         open_lab(wish, reading.report)
 
 
-@pytest.mark.thorough
 def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB\nA,2,4\nB,2,8\n")
@@ -243,7 +239,6 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_la
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_sizing_result_is_green_only_when_confirmed_and_storage_capacity_is_set(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:

@@ -10,8 +10,9 @@ from hvgui.gui.features.new_lab.import_cluster import InventorySource
 from hvgui.gui.shell.application import Application
 from tests.harness.window.user_actions import cluster_of, main_button, press, run_command, visible_page
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_sample_opens_with_its_findings_and_its_files_can_be_saved(
     qtbot: QtBot, styled_application: QApplication, tmp_path: Path
 ) -> None:

@@ -20,6 +20,7 @@ from tests.harness.powershell.program import POWERSHELL
 from tests.harness.window.user_actions import cluster_of, press, press_main, run_command, select_object, visible_widget
 
 pytestmark = [
+    pytest.mark.slow,
     needs_powershell,
     pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell"),
 ]
@@ -42,8 +43,6 @@ def _windows_powershell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None
         monkeypatch.setenv(name, value)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_cluster_is_measured_and_then_a_vm_migrates_and_maintenance_is_planned(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:

@@ -39,6 +39,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def real(furnished, tmp_path):
@@ -85,8 +87,6 @@ def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
     assert chart.curves[0].measured[1][-1] > 0
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_migration_has_one_time_after_an_earlier_one_was_entered(qtbot, real):
     select_object(real, erp(real))
     run_command(real, "vm.live-migrate-ask")
@@ -100,7 +100,6 @@ def test_migration_has_one_time_after_an_earlier_one_was_entered(qtbot, real):
     qtbot.waitUntil(lambda: not dialog.guess.isVisible() and dialog.answer.brief.figures_text.startswith("1 min"))
 
 
-@pytest.mark.thorough
 def test_fixed_disk_shows_its_band_first(qtbot, real):
     select_object(real, erp(real))
     run_command(real, "vm.add-disk")
@@ -135,7 +134,6 @@ def has_time_in_headline(dialog) -> bool:
     return time_range is not None and time_range.text in dialog.answer.text
 
 
-@pytest.mark.thorough
 def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot, on_ntfs):
     dialog = fixed_disk_dialog(qtbot, on_ntfs)
     press(qtbot, dialog, "narrow range")
@@ -158,7 +156,6 @@ def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot
     assert "speed" not in [figure.label for figure in dialog.brief().figures]
 
 
-@pytest.mark.thorough
 def test_fixed_disk_gets_its_time_from_a_transcript(qtbot, on_ntfs, tmp_path):
     dialog = fixed_disk_dialog(qtbot, on_ntfs)
     cluster = cluster_of(on_ntfs)
@@ -182,7 +179,6 @@ def test_fixed_disk_gets_its_time_from_a_transcript(qtbot, on_ntfs, tmp_path):
     assert dialog.job.time_range.seconds == pytest.approx(500, rel=0.05)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.export", "vm.move-storage", "vm.merge-snapshots"])
 def test_other_jobs_ask_the_same_and_lead_with_no_wide_range(qtbot, on_ntfs, command):
     select_object(on_ntfs, erp(on_ntfs))
@@ -193,7 +189,6 @@ def test_other_jobs_ask_the_same_and_lead_with_no_wide_range(qtbot, on_ntfs, com
     assert not has_time_in_headline(dialog)
 
 
-@pytest.mark.thorough
 def test_drain_is_forecast_again_when_its_range_was_narrowed(qtbot, real):
     select_object(real, node_ref(cluster_of(real).vms[erp(real).number].owner))
     run_command(real, "node.drain")
@@ -211,7 +206,6 @@ def test_drain_is_forecast_again_when_its_range_was_narrowed(qtbot, real):
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current and before not in dialog.answer.text)
 
 
-@pytest.mark.thorough
 def test_plan_gives_the_range_of_its_end(qtbot, real):
     run_command(real, "cluster.maintenance")
     qtbot.waitUntil(lambda: any(window.isVisible() for window in real.window.findChildren(MaintenanceDialog)))
@@ -221,7 +215,6 @@ def test_plan_gives_the_range_of_its_end(qtbot, real):
     window.close()
 
 
-@pytest.mark.thorough
 def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
     select_object(real, erp(real))
     run_command(real, "vm.quick-migrate")
@@ -238,7 +231,6 @@ def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
     assert ["(assumed) sent" in side.figures.text() for side in page.sides] == [True, False]
 
 
-@pytest.mark.thorough
 def test_comparison_of_storage_is_rough_too_and_names_its_estimate(qtbot, furnished, tmp_path):
     real = furnished(on_release(Grove(tmp_path).cluster.record(), PROFILES["2008 R2 SP1"]))
     select_object(real, erp(real))
@@ -250,7 +242,6 @@ def test_comparison_of_storage_is_rough_too_and_names_its_estimate(qtbot, furnis
     assert "a LUN takes 1.5 s" in label_text(storage, "handover basis")
 
 
-@pytest.mark.thorough
 def test_followed_cluster_says_how_a_range_gets_narrower(follow, tmp_path):
     window = follow(Grove(tmp_path).cluster.record()).app.window
     line = UncertaintyNote(window.context, window)

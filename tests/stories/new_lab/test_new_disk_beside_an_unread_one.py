@@ -1,5 +1,7 @@
 """A user adds a disk to a VM of a half-read cluster, and then copies that VM."""
 
+import pytest
+
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.vms.import_vm.contents import vm_summary
 from hvgui.gui.jobs.dialogs.dialog import JobDialog
@@ -7,6 +9,8 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.inventories.barely_read import barely_read, barely_read_record
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget, wait_for_color
+
+pytestmark = pytest.mark.slow
 
 
 def _web(app):

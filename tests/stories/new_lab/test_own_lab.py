@@ -12,6 +12,8 @@ from tests.harness.window.full_volume import fills_volume, moves_vms_off
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import is_accepted, run_command, select_object
 
+pytestmark = pytest.mark.slow
+
 OWN_VM = "VM01"
 
 
@@ -44,7 +46,6 @@ def _completes(user: Newcomer, dialog: JobDialog[Any]) -> None:
     user.clicks("cancel", dialog)
 
 
-@pytest.mark.thorough
 def test_own_lab_and_own_vm_go_through_every_job_and_a_full_volume(newcomer: Newcomer) -> None:
     user = newcomer
     user.clicks("welcome create")

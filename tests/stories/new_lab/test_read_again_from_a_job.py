@@ -18,6 +18,8 @@ from hvgui.gui.settings.window import SettingsWindow
 from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory, with_failed_query
 from tests.harness.window.user_actions import run_command, select_object, visible_widget, wait_for_color
 
+pytestmark = pytest.mark.slow
+
 
 def _open(qtbot, app, command):
     select_object(app, vm_ref(VmId(0)))
@@ -33,7 +35,6 @@ def _has_answer(brief):
     return bool(brief.outcome) or brief.rating is Rating.GOOD or bool(brief.code and brief.figures)
 
 
-@pytest.mark.quick_cases("vm.live-migrate-ask")
 @pytest.mark.parametrize("command", ["vm.live-migrate-ask", "vm.add-disk", "vm.snapshot", "vm.move-storage"])
 def test_answer_is_unknown_and_offers_to_read_again(qtbot, furnished, command):
     inventory = sound_inventory() | {"problems": [{"where": "Get-Something"}]}
@@ -45,7 +46,6 @@ def test_answer_is_unknown_and_offers_to_read_again(qtbot, furnished, command):
     visible_widget(app, ReadClusterPage).window().close()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.snapshot", "vm.move-storage"])
 def test_job_on_disks_that_were_not_read_is_unknown_and_cannot_be_simulated(qtbot, furnished, command):
     inventory = with_failed_query(sound_inventory(), 0, "Get-VMHardDiskDrive", "HardDrives")
@@ -60,7 +60,6 @@ def test_job_on_disks_that_were_not_read_is_unknown_and_cannot_be_simulated(qtbo
     assert dialog.job.why_not_send()
 
 
-@pytest.mark.thorough
 def test_drain_says_that_its_target_was_not_read(furnished):
     inventory = sound_inventory()
     del inventory["hosts"][1]["VMHost"]["MemoryCapacity"]
@@ -72,7 +71,6 @@ def test_drain_says_that_its_target_was_not_read(furnished):
     assert row_of(replace(move, target=NodeId(0)), job, now_ns=0).target == "PINE"
 
 
-@pytest.mark.thorough
 def test_one_figure_can_be_entered(qtbot, furnished):
     inventory = sound_inventory()
     del inventory["hosts"][1]["VMHost"]["MemoryCapacity"]
@@ -86,7 +84,6 @@ def _is_correction(window):
     return window.isVisible() and isinstance(window, SettingsWindow)
 
 
-@pytest.mark.thorough
 def test_green_answer_counts_what_was_not_checked(qtbot, furnished):
     dialog = _open(qtbot, furnished(cluster_of(sound_inventory()).record()), "vm.add-disk")
     assert dialog.answer.brief.rating is Rating.GOOD
@@ -94,7 +91,6 @@ def test_green_answer_counts_what_was_not_checked(qtbot, furnished):
     assert "Files that belong to no VM." in counted.lines
 
 
-@pytest.mark.thorough
 def test_advice_to_read_again_comes_with_that_button(qtbot, furnished):
     inventory = sound_inventory()
     inventory["sharedVolumes"][0]["SharedVolumeInfo"][0]["Partition"] = {"FileSystem": "CSVFS"}
@@ -103,7 +99,6 @@ def test_advice_to_read_again_comes_with_that_button(qtbot, furnished):
     assert dialog.banner.remedy_button.text() == "Read again..."
 
 
-@pytest.mark.thorough
 def test_unknown_maintenance_plan_offers_to_read_again(qtbot, furnished):
     app = furnished(cluster_of(sound_inventory() | {"problems": [{"where": "Get-Something"}]}).record())
     select_object(app, Ref(Kind.CLUSTER))
@@ -115,7 +110,6 @@ def test_unknown_maintenance_plan_offers_to_read_again(qtbot, furnished):
     assert dialog.banner.remedy_button.text() == "Read again..."
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.live-migrate-ask", "vm.add-disk", "vm.snapshot", "file.import-vm"])
 def test_result_in_the_lab_stays_unknown(qtbot, furnished, command):
     app = furnished(cluster_of(sound_inventory() | {"problems": [{"where": "Get-Something"}]}).record())

@@ -20,11 +20,11 @@ from hvgui.gui.model.objects import Kind, Ref, drive_ref
 from hvgui.gui.shell.application import Application
 from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, visible_page, visible_widget
 
+pytestmark = pytest.mark.slow
+
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_december_is_kept_as_a_reading_undone_and_added_again(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -75,7 +75,6 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
         dialog.close()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("max_vms_on_thread", [500, 0])
 def test_lab_of_an_earlier_version_has_its_first_state_as_a_reading(
     qtbot: QtBot,

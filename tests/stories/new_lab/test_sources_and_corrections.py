@@ -43,6 +43,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -93,7 +95,6 @@ def test_reserve_of_all_nodes_is_corrected_by_keyboard_and_undone(qtbot: QtBot, 
     qtbot.waitUntil(lambda: [tag.text() for tag in _tags(own, what="host reserve")] == ["3 assumed"])
 
 
-@pytest.mark.thorough
 def test_line_of_past_migrations_opens_their_chart(qtbot: QtBot, own: Application) -> None:
     (tag,) = _tags(own, Ref(Kind.CLUSTER), "migration speed")
     (line,) = (label for label in tag.window().findChildren(QLabel) if label.text().startswith("24 past migrations"))
@@ -101,7 +102,6 @@ def test_line_of_past_migrations_opens_their_chart(qtbot: QtBot, own: Applicatio
     visible_widget(own, AccuracyChart).window().close()
 
 
-@pytest.mark.thorough
 def test_every_tag_that_can_be_focused_opens_a_dialog(own: Application) -> None:
     link = next(iter(cluster_of(own).links))
     refs = (vm_ref(0), node_ref(0), link_ref(*link), Ref(Kind.VOLUME, 0), Ref(Kind.SAN, 0))
@@ -118,7 +118,6 @@ def test_every_tag_that_can_be_focused_opens_a_dialog(own: Application) -> None:
     assert len(opened) == 14, "all inputs but disk sizes, clients and those of the cluster"
 
 
-@pytest.mark.thorough
 def test_measured_week_is_scaled_replaced_and_brought_back(qtbot: QtBot, own: Application) -> None:
     measured = cluster_of(own).vms[VmId(0)].load
 
@@ -146,7 +145,6 @@ def test_measured_week_is_scaled_replaced_and_brought_back(qtbot: QtBot, own: Ap
     assert load.disk_iops == measured.disk_iops
 
 
-@pytest.mark.thorough
 def test_copy_of_a_real_vm_shows_no_sid(qtbot: QtBot, own: Application) -> None:
     select_object(own, vm_ref(1))
     run_command(own, "file.import-vm")
@@ -155,7 +153,6 @@ def test_copy_of_a_real_vm_shows_no_sid(qtbot: QtBot, own: Application) -> None:
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_migrate_dialog_leads_to_the_past_migrations_of_its_vm(qtbot: QtBot, own: Application) -> None:
     select_object(own, vm_ref(1))
     run_command(own, "vm.live-migrate-ask")

@@ -14,6 +14,8 @@ from tests.harness.inventories.less_knowledge import OMISSIONS
 from tests.harness.window.migrate_dialog import open_migrate_dialog
 from tests.harness.window.user_actions import cluster_of, label_text, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def app(furnished, tmp_path):
@@ -42,7 +44,6 @@ def test_answer_names_what_is_assumed(qtbot, app):
     _reads(qtbot, add_disk, "The guest is assumed to run Windows.")
 
 
-@pytest.mark.thorough
 def test_migrate_promises_no_free_memory_on_its_node(qtbot, app):
     targets = _open(app, 1, "vm.live-migrate-ask", MigrateDialog).findChild(TargetList)
     qtbot.waitUntil(lambda: bool(targets.rows))

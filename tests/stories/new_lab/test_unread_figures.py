@@ -27,7 +27,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def test_assumed_size_of_a_volume_refuses_no_extension(qtbot, furnished, tmp_path):
@@ -152,7 +152,6 @@ def test_disk_and_import_say_what_was_not_read(qtbot, furnished, tmp_path):
     qtbot.waitUntil(lambda: "MAC address: Not read" in cards.summary())
 
 
-@pytest.mark.release
 def test_move_storage_counts_no_file_of_its_vm_for_other_vms(qtbot, furnished, tmp_path):
     inventory = barely_read()
     del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]["FreeSpace"]

@@ -31,7 +31,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

@@ -38,6 +38,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 
 def _rows(app, ref):
     sections = properties(app.window.context.cluster_view, ref)
@@ -95,7 +97,6 @@ def test_properties_that_were_not_read_say_so(furnished, tmp_path):
     assert label_text(open_settings(app, "dvd", vms["SQL01"]), "not read").startswith("Not read: the DVD drives.")
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("kind", "page", "name"),
     [
@@ -113,7 +114,6 @@ def test_settings_name_what_was_not_read(furnished, tmp_path, kind, page, name):
         assert opened.window().rows.line(page) == "Not read"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.move-storage", "vm.export", "file.import-vm"])
 def test_copy_of_an_unread_file_has_a_range_of_size_and_time(qtbot, furnished, tmp_path, command):
     app = furnished(barely_read_record(tmp_path))
@@ -141,7 +141,6 @@ def test_selecting_the_assumed_priority_is_a_change(furnished, tmp_path):
         page.saved()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("kind", [Kind.CLUSTER, Kind.VM])
 def test_every_page_writes_an_assumed_value_that_is_entered(furnished, tmp_path, kind):
     app = furnished(barely_read_record(tmp_path))
@@ -164,14 +163,12 @@ def test_every_page_writes_an_assumed_value_that_is_entered(furnished, tmp_path,
         assert set(page.facts) & set(OptionalSetting) <= covered | lists, page_id
 
 
-@pytest.mark.thorough
 def test_new_vm_of_a_real_cluster_gets_a_blank_disk(furnished, tmp_path):
     app = furnished(barely_read_record(tmp_path))
     run_command(app, "new-vm.create")
     assert visible_widget(app, NewVmForm).request().installed_bytes == 0
 
 
-@pytest.mark.thorough
 def test_dynamic_memory_sends_an_assumed_buffer_that_is_entered(qtbot, furnished, tmp_path):
     inventory = barely_read()
     inventory["vms"][0].update(DynamicMemoryEnabled=True, MemoryMinimum=2**30, MemoryMaximum=2**33)
@@ -186,7 +183,6 @@ def test_dynamic_memory_sends_an_assumed_buffer_that_is_entered(qtbot, furnished
     assert request.statements(app.window.context.cluster).endswith("Set-VMMemory -Buffer 20")
 
 
-@pytest.mark.thorough
 def test_settings_of_the_nodes_that_were_read_stay_known(furnished, tmp_path):
     app = furnished(imported(unread_node(), tmp_path).world.cluster.record())
     page = open_settings(app, "migration", Ref(Kind.CLUSTER))

@@ -20,7 +20,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _select_running_vm(app):

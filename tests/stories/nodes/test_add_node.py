@@ -45,6 +45,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 NEW = NodeId(2)
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -91,7 +93,6 @@ def _pause(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing)
 
 
-@pytest.mark.thorough
 def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     bridge, panes = app.bridge, app.window.panes
@@ -182,7 +183,6 @@ def _undo_all(qtbot: QtBot, app: Application, cluster: Callable[[], Cluster]) ->
     assert cluster().nodes[NEW].is_member
 
 
-@pytest.mark.thorough
 def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished, small_record(nodes=3, vms=(small_vm(),)))
     bridge, panes = app.bridge, app.window.panes
@@ -218,7 +218,6 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     qtbot.waitUntil(lambda: NEW in cluster().nodes)
 
 
-@pytest.mark.thorough
 def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     dialog = _open(app)
@@ -241,7 +240,6 @@ def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, 
     assert availability_of(BY_ID["node.power-on"], app.window.context).enabled
 
 
-@pytest.mark.thorough
 def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _open_lab(furnished)
     dialog = _open(app)
@@ -258,7 +256,6 @@ def test_failed_test_is_a_finding_and_the_dialog_keeps_its_size(qtbot: QtBot, fu
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(4, vms=4))
     dialog = _open(app)
@@ -281,7 +278,6 @@ def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnish
     qtbot.waitUntil(lambda: band.text.startswith("Moving data onto the new drives."))
 
 
-@pytest.mark.thorough
 def test_answer_says_whether_a_node_can_then_fail(qtbot: QtBot, furnished: Furnish) -> None:
     record = small_record()
     memory_bytes = record.nodes[0].memory_for_vms_bytes * 2 // 3 // GIB * GIB
@@ -306,7 +302,6 @@ def test_answer_says_whether_a_node_can_then_fail(qtbot: QtBot, furnished: Furni
     assert "NODE3 has joined the cluster" in dialog.brief().text
 
 
-@pytest.mark.thorough
 def test_a_full_cluster_says_so(furnished: Furnish) -> None:
     app, _ = _open_lab(furnished, small_record(nodes=64, vms=()))
     dialog = _open(app)
@@ -314,7 +309,6 @@ def test_a_full_cluster_says_so(furnished: Furnish) -> None:
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_no_node_is_added_in_the_past_and_the_dialog_closes_with_its_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _open_lab(furnished)
     bridge = app.bridge
@@ -331,7 +325,6 @@ def test_no_node_is_added_in_the_past_and_the_dialog_closes_with_its_lab(qtbot: 
         app._close_session()
 
 
-@pytest.mark.thorough
 def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnished: Furnish) -> None:
     """Node IDs then have a gap, and the per-node columns still have a slot for the missing node."""
     app, cluster = _open_lab(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))
@@ -364,7 +357,6 @@ def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnishe
     _pause(qtbot, app)
 
 
-@pytest.mark.thorough
 def test_what_fails_without_the_server_too_is_only_a_note(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     app.bridge.submit(SetDvdDrive(VmId(0), "C:\\ISO\\setup.iso"))

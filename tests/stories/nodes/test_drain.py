@@ -37,6 +37,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 FIRST = NodeId(0)
 
 
@@ -123,7 +125,6 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
     assert not outlines(dialog)
 
 
-@pytest.mark.thorough
 def test_chip_and_status_line_of_a_drain_have_one_progress(qtbot, furnished):
     app = furnished(three_on_first_node())
     send(qtbot, app, opened(qtbot, app))
@@ -133,7 +134,6 @@ def test_chip_and_status_line_of_a_drain_have_one_progress(qtbot, furnished):
     assert chip.done_share == status_of(view, node_ref(FIRST)).done_share > 0
 
 
-@pytest.mark.thorough
 def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
     app = furnished(three_on_first_node(possible_owners=(FIRST,)))
     dialog = opened(qtbot, app)
@@ -150,7 +150,6 @@ def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
     assert dialog.memory_chart.curves[0].measured[1][-1] == pytest.approx(2 * GIB)
 
 
-@pytest.mark.thorough
 def test_a_change_during_the_drain_is_forecast_anew(qtbot, furnished):
     app = furnished(three_on_first_node())
     dialog = opened(qtbot, app)
@@ -160,7 +159,6 @@ def test_a_change_during_the_drain_is_forecast_anew(qtbot, furnished):
     qtbot.waitUntil(lambda: dialog.job.forecast_end_ns() < end_ns - NANOSECONDS)
 
 
-@pytest.mark.thorough
 def test_a_drain_that_was_begun_elsewhere_opens_with_its_migrations(qtbot, furnished):
     app = furnished(three_on_first_node())
     cluster = cluster_of(app)
@@ -177,8 +175,6 @@ def test_a_drain_that_was_begun_elsewhere_opens_with_its_migrations(qtbot, furni
     assert (cluster.nodes[FIRST].state, cluster.nodes[FIRST].drain) == (NodeState.UP, DrainState.NONE)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_drained_vms_fail_back(qtbot, furnished):
     app = furnished(three_on_first_node())
     dialog = opened(qtbot, app)
@@ -194,7 +190,6 @@ def test_drained_vms_fail_back(qtbot, furnished):
     assert len(cluster_of(app).vms_on(FIRST)) == 3
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("command", "goal"), [("node.stop-service", Goal.STOP_SERVICE), ("node.shut-down", Goal.SHUT_DOWN)]
 )
@@ -210,7 +205,6 @@ def test_stopping_a_node_is_a_drain(qtbot, furnished, command, goal):
     assert (dialog.job.phase, node.is_up, node.has_power) == (JobPhase.DONE, False, goal is Goal.STOP_SERVICE)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("command", "change", "words"),
     [
@@ -224,7 +218,6 @@ def test_answer_names_a_vm_that_will_stop(qtbot, furnished, command, change, wor
     assert words in dialog.answer.text
 
 
-@pytest.mark.thorough
 def test_another_node_is_chosen_in_the_picture(qtbot, furnished):
     app = furnished(three_on_first_node())
     dialog = opened(qtbot, app)
@@ -235,7 +228,6 @@ def test_another_node_is_chosen_in_the_picture(qtbot, furnished):
     assert (dialog.windowTitle(), dialog.view.table.rows()) == ("Drain NODE2", [])
 
 
-@pytest.mark.thorough
 def test_warning_of_a_finding_offers_the_fix_of_health(qtbot, furnished):
     app = furnished(AILMENTS["drive-failing"].clusters()[1].record())
     dialog = opened(qtbot, app)
@@ -253,7 +245,6 @@ def test_warning_of_a_finding_offers_the_fix_of_health(qtbot, furnished):
     qtbot.waitUntil(lambda: not cluster_of(app).pool.weak_drives)
 
 
-@pytest.mark.thorough
 def test_a_local_disc_leads_the_answer_and_can_be_ejected(qtbot, furnished):
     app = furnished(three_on_first_node())
     app.bridge.submit(SetDvdDrive(VmId(0), "C:\\ISO\\setup.iso"))
@@ -267,7 +258,6 @@ def test_a_local_disc_leads_the_answer_and_can_be_ejected(qtbot, furnished):
     qtbot.waitUntil(lambda: "3 VMs move" in dialog.answer.brief.figures_text)
 
 
-@pytest.mark.thorough
 def test_result_keeps_the_warnings_that_still_hold(qtbot, furnished):
     app = furnished(pool_record(3, vms=3))
     dialog = opened(qtbot, app)
@@ -278,7 +268,6 @@ def test_result_keeps_the_warnings_that_still_hold(qtbot, furnished):
     assert (dialog.answer.brief.sentence, dialog.answer.brief.rating) == ("The drain of NODE1 is complete", Rating.GOOD)
 
 
-@pytest.mark.thorough
 def test_result_of_a_drain_without_a_forecast_has_the_warnings_too(qtbot, furnished):
     app = furnished(small_record((small_vm(0, 0),), profile=PROFILES["2022"]))
     select_object(app, node_ref(FIRST))
@@ -292,7 +281,6 @@ def test_result_of_a_drain_without_a_forecast_has_the_warnings_too(qtbot, furnis
     assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.DONE, Rating.GOOD)
 
 
-@pytest.mark.thorough
 def test_forecast_says_why_a_vm_is_quick_migrated(qtbot, furnished):
     vm = replace(small_vm(0, 0), priority=Priority.LOW)
     dialog = opened(qtbot, furnished(small_record((vm,), nodes=3, profile=PROFILES["2022"])))
@@ -305,7 +293,6 @@ def with_failed_migration_of(vm, record):
     return replace(record, gaps=gaps)
 
 
-@pytest.mark.thorough
 def test_vm_whose_last_migration_failed_is_marked_and_leads_the_answer(qtbot, furnished):
     dialog = opened(qtbot, furnished(with_failed_migration_of(VmId(1), three_on_first_node())))
     assert dialog.answer.brief.sentence.startswith("The last live migration of VM01 has failed.")
@@ -314,7 +301,6 @@ def test_vm_whose_last_migration_failed_is_marked_and_leads_the_answer(qtbot, fu
     assert marked == [("VM01", "May fail")]
 
 
-@pytest.mark.thorough
 def test_two_rows_of_cards_are_whole(qtbot, furnished):
     dialog = opened(qtbot, furnished(small_record((small_vm(0),), nodes=8)))
     dialog.resize(1130, 660)

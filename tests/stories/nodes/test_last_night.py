@@ -17,10 +17,11 @@ from tests.harness.inventories.logged_nights import Logs
 from tests.harness.inventories.measured_inventories import imported
 from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, visible_widget
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
-@pytest.mark.thorough
 def test_plan_has_the_measured_times_and_leads_to_the_night(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(imported(Logs().night().inventory(), tmp_path).record)
     run_command(app, "cluster.maintenance")

@@ -38,6 +38,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -85,7 +87,6 @@ def test_result_names_the_overload_and_the_missing_capacity_that_remain(qtbot: Q
     qtbot.waitUntil(lambda: "Can't sustain a failure of NODE" in job_result(view, Ref(Kind.CLUSTER)).words)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("is_failure", [False, True])
 def test_result_of_a_failback_or_a_failure_names_an_overload(
     qtbot: QtBot, furnished: Furnish, is_failure: bool
@@ -103,7 +104,6 @@ def test_result_of_a_failback_or_a_failure_names_an_overload(
     qtbot.waitUntil(lambda: "NODE2 is low on memory" in band.text and "drain" not in band.text)
 
 
-@pytest.mark.thorough
 def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     progress = _begin(qtbot, app, restarts=True)
@@ -139,7 +139,6 @@ def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) 
     progress.close()
 
 
-@pytest.mark.thorough
 def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     actions, first = app.window.registry.actions, NodeId(0)
@@ -164,7 +163,6 @@ def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtb
     qtbot.waitUntil(lambda: all(vm.is_running for vm in cluster.vms.values()))
 
 
-@pytest.mark.thorough
 def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     progress = _begin(qtbot, app, restarts=False)

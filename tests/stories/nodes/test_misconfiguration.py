@@ -32,6 +32,8 @@ from tests.harness.window.user_actions import (
     visible_page,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -81,7 +83,6 @@ def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished:
     assert _verdict(app, "network.firewall") is Verdict.SUCCESS
 
 
-@pytest.mark.thorough
 def test_validation_only_misconfiguration_is_shown_in_the_tree_and_undone(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)

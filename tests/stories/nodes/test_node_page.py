@@ -23,6 +23,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 
 def _page_of(app, node):
     select_object(app, node_ref(node))
@@ -58,7 +60,6 @@ def test_page_shows_memory_processors_storage_and_load(qtbot, furnished):
     assert not page.node_graphs.isVisible()
 
 
-@pytest.mark.quick_cases("2022-1-False")
 @pytest.mark.parametrize(
     ("release", "sockets", "is_shown"), [("2022", 1, False), ("2016", 64, True), ("2012 R2", 1, True)]
 )
@@ -70,7 +71,6 @@ def test_processors_are_only_shown_where_they_can_matter(furnished, release, soc
     assert (hardware.processors.isVisible(), hardware.storage.isVisible()) == (is_shown, True)
 
 
-@pytest.mark.thorough
 def test_keyboard_reaches_every_part_and_opens_a_volume(qtbot, furnished):
     app = furnished(small_record(profile=PROFILES[TEST_LAB]))
     page = _page_of(app, 0)
@@ -84,7 +84,6 @@ def test_keyboard_reaches_every_part_and_opens_a_volume(qtbot, furnished):
     qtbot.waitUntil(lambda: app.window.panes.details.ref == Ref(Kind.VOLUME, 0))
 
 
-@pytest.mark.thorough
 def test_vm_that_is_dropped_on_a_volume_moves_its_storage_there(qtbot, furnished):
     record = small_record(profile=PROFILES["2019"])
     lun = replace(record.luns[0], id=9, name="Second LUN")
@@ -98,7 +97,6 @@ def test_vm_that_is_dropped_on_a_volume_moves_its_storage_there(qtbot, furnished
     qtbot.waitUntil(lambda: job.draft.requests == (MoveStorage(0, volume.id),))
 
 
-@pytest.mark.thorough
 def test_unread_node_gets_no_made_up_figures(qtbot, furnished, tmp_path):
     inventory = barely_read()
     del inventory["hosts"][2]["VMHost"]
@@ -114,7 +112,6 @@ def test_unread_node_gets_no_made_up_figures(qtbot, furnished, tmp_path):
     assert visible_page(app, "node processors").subject.correcting is not None
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("release", "used_count", "is_refused"), [(TEST_LAB, 32, False), ("2008 R2", 64, True)])
 def test_picture_follows_settings_and_add_node(qtbot, furnished, release, used_count, is_refused):
     app = furnished(small_record(profile=PROFILES[release]))
@@ -137,7 +134,6 @@ def test_picture_follows_settings_and_add_node(qtbot, furnished, release, used_c
     assert bool(dialog.job.draft.obstacle) is is_refused
 
 
-@pytest.mark.thorough
 def test_followed_node_shows_its_measurements_until_it_stops_answering(qtbot, follow):
     followed = follow(small_record(profile=PROFILES["2022"]))
     page = _page_of(followed.app, followed.node("NODE1"))

@@ -49,6 +49,8 @@ from tests.harness.window.user_actions import (
     wait_for_color,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 _TRANSCRIPT = """\
 2026-10-24T22:00:00  The runbook starts on LAB.
@@ -93,8 +95,6 @@ def _is_withheld(window: MaintenanceDialog) -> bool:
     return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.sheet.findings.isEnabled()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path
 ) -> None:
@@ -151,7 +151,6 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert cluster_of(app).record().migration == before.migration, "the changed setting is part of the same step"
 
 
-@pytest.mark.thorough
 def test_result_counts_the_moves_back(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     assert app.bridge is not None
@@ -164,8 +163,6 @@ def test_result_counts_the_moves_back(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: "There were 4 migrations." in app.window.panes.page.status_line.text)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast(
     qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -203,8 +200,6 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     assert visible_widget(app, QuestionDialog).windowTitle() == "Update cluster functional level"
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     bridge, window = app.bridge, _open(qtbot, app)
@@ -240,7 +235,6 @@ def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: Q
     assert _forecast(qtbot, window).start_ns == third.start_ns + DAY_NS
 
 
-@pytest.mark.thorough
 def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = _lab(furnished)
     window, path = _open(qtbot, app), tmp_path / "night.txt"
@@ -258,7 +252,6 @@ def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished
     assert (choices.install_seconds, choices.restart_seconds) == (900.0, 300.0)
 
 
-@pytest.mark.thorough
 def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     window = _open(qtbot, app, node_ref(1))
@@ -319,7 +312,6 @@ def test_more_than_twelve_findings_are_shown_on_request(qtbot: QtBot) -> None:
     assert [row.line for row in findings.rows] == lines and findings.more.text() == "Show less"
 
 
-@pytest.mark.thorough
 def test_plan_offers_the_fix_of_health_instead_of_leaving_out_a_node(qtbot: QtBot, furnished: Furnish) -> None:
     held = replace(small_vm(0, owner=0), highly_available=False)
     app = furnished(small_record((held, small_vm(1, owner=1)), 3, PROFILES["2019"]))
@@ -345,7 +337,6 @@ def test_plan_offers_the_fix_of_health_instead_of_leaving_out_a_node(qtbot: QtBo
     window.reject()
 
 
-@pytest.mark.thorough
 def test_plan_of_a_real_cluster_reminds_of_changes_made_elsewhere(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(
         replace(small_record((small_vm(0, owner=0),), 2, PROFILES["2019"]), collected="2026-11-25T08:00:00Z")
@@ -357,7 +348,6 @@ def test_plan_of_a_real_cluster_reminds_of_changes_made_elsewhere(qtbot: QtBot, 
     window.reject()
 
 
-@pytest.mark.thorough
 def test_skip_ahead_passes_an_installation_at_once(qtbot: QtBot, furnished: Furnish) -> None:
     app = _lab(furnished)
     select_object(app, Ref(Kind.CLUSTER))
@@ -370,7 +360,6 @@ def test_skip_ahead_passes_an_installation_at_once(qtbot: QtBot, furnished: Furn
     qtbot.waitUntil(lambda: app.bridge.time_ns >= 60 * MINUTE_NS)
 
 
-@pytest.mark.thorough
 def test_rehearsal_that_stops_a_vm_as_planned_tells_that_in_the_second_line(qtbot: QtBot, furnished: Furnish) -> None:
     alone = replace(small_vm(0, owner=0), highly_available=False)
     app = furnished(small_record((alone, small_vm(1, owner=1)), 2, PROFILES["2019"]))
@@ -408,7 +397,6 @@ def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:
     assert [row.line for row in findings.rows] == [worse, note]
 
 
-@pytest.mark.thorough
 def test_estimate_is_shown_as_unchecked_until_the_forecast_replaces_it(
     qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -27,7 +27,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 Furnish = Callable[[ClusterRecord], Application]
 TRY = "host.try-as-cluster"
 

@@ -11,8 +11,9 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.window.user_actions import cluster_of, press, visible_widget
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_cure_changes_the_type_for_all_and_each_vm_gets_a_row_and_a_disk(qtbot, furnished):
     app = furnished(sample("small-business"))
     vms = [vm for vm in cluster_of(app).vms.values() if vm.is_running and vm.scsi_controllers][:3]
@@ -34,7 +35,6 @@ def test_cure_changes_the_type_for_all_and_each_vm_gets_a_row_and_a_disk(qtbot, 
     assert [len(cluster_of(app).vms[vm.id].disks) - len(vm.disks) for vm in vms] == [1, 1, 1]
 
 
-@pytest.mark.extended
 def test_disks_that_can_outgrow_their_volume_get_one_note(qtbot, furnished):
     app = furnished(sample("small-business"))
     vms = [vm for vm in cluster_of(app).vms.values() if vm.is_running and vm.scsi_controllers][:4]

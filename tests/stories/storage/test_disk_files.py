@@ -29,6 +29,8 @@ from tests.harness.engine.storage_labs import busy_guest, storage_record
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.user_actions import label_text, main_button, press, reveal, trigger
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -55,8 +57,6 @@ def _do(qtbot: QtBot, page: FilePage, what: object) -> str:
     return page.answer.text
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
     new = _open(window, "disk-file.new", FilePage)
@@ -89,7 +89,6 @@ def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWin
     press(qtbot, edit, "cancel")
 
 
-@pytest.mark.extended
 def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     new = _open(window, "disk-file.new", FilePage)
     new["disk file"].value = tmp_path / "disk"
@@ -111,7 +110,6 @@ def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWind
     press(qtbot, look, "cancel")
 
 
-@pytest.mark.extended
 def test_long_conversion_is_canceled(
     qtbot: QtBot, window: MainWindow, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -143,7 +141,6 @@ def test_long_conversion_is_canceled(
     press(qtbot, edit, "cancel")
 
 
-@pytest.mark.extended
 def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
     create_disk(base, VhdType.DYNAMIC, GIB)
@@ -165,7 +162,6 @@ def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: 
     press(qtbot, edit, "cancel")
 
 
-@pytest.mark.thorough
 def test_a_vm_is_exported_to_a_real_folder(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(storage_record(replace(busy_guest(), state=VmState.OFF, assigned_bytes=0), busy_guest(1)))
     registry, panes = app.window.registry, app.window.panes

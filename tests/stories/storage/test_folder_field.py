@@ -20,6 +20,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 NOT_KNOWN = "Not known. Enter a folder."
 
 
@@ -38,7 +40,6 @@ def select_place(dialog, *, is_local):
     dialog.form.recheck()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("command", "vm_name", "default", "path"),
     [

@@ -30,6 +30,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 
 def vm_named(app, name):
     return next(vm for vm in cluster_of(app).vms.values() if vm.name == name)
@@ -47,7 +49,6 @@ def opened(app, ref, command, kind):
     return visible_widget(app, kind)
 
 
-@pytest.mark.extended
 def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_the_form(qtbot, furnished):
     app = furnished(sample("todays-business"))
     vm = vm_named(app, "SQL01")
@@ -80,7 +81,6 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     until_answer(qtbot, dialog, "was canceled. The disk keeps its size.")
 
 
-@pytest.mark.thorough
 def test_vm_of_2008_r2_is_shut_down_first(qtbot, furnished):
     app = furnished(sample("article-lab"))
     select_object(app, vm_ref(vm_named(app, "FS01").id))
@@ -93,7 +93,6 @@ def test_vm_of_2008_r2_is_shut_down_first(qtbot, furnished):
     qtbot.waitUntil(main_button(dialog).isEnabled)
 
 
-@pytest.mark.thorough
 def test_extension_into_the_reserve_opens_with_a_possible_size_and_a_warning(qtbot, furnished):
     app = furnished(sample("hyperconverged"))
     volume = next(iter(cluster_of(app).volumes.values()))
@@ -106,7 +105,6 @@ def test_extension_into_the_reserve_opens_with_a_possible_size_and_a_warning(qtb
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, furnished):
     app = furnished(sample("hyperconverged"))
     cluster = cluster_of(app)
@@ -136,7 +134,6 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     qtbot.waitUntil(lambda: cluster_of(app).nodes[node.id].memory_bytes == 2 * node.memory_bytes)
 
 
-@pytest.mark.thorough
 def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished):
     app = furnished(sample("hyperconverged"))
     dialog = opened(app, node_ref(0), "pool.add-drives", RequestDialog)
@@ -159,7 +156,6 @@ def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished)
     assert "add room for" in dialog.answer.brief.sentence
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("collected", ["", "2026-11-02T09:00:00+00:00"])
 def test_only_a_real_pool_copies_at_an_assumed_speed(qtbot, furnished, collected):
     app = furnished(replace(sample("hyperconverged"), collected=collected))
@@ -179,7 +175,6 @@ def _extend_fullest_volume(qtbot, app):
     return dialog, volume
 
 
-@pytest.mark.thorough
 def test_extension_says_how_long_it_lasts_if_the_growth_was_read(qtbot, furnished):
     dialog, volume = _extend_fullest_volume(qtbot, furnished(load_sample("inherited-cluster").record))
     assert "months at its present growth" in dialog.answer.brief.outcome
@@ -188,7 +183,6 @@ def test_extension_says_how_long_it_lasts_if_the_growth_was_read(qtbot, furnishe
     assert used.forecast[1][-1] == pytest.approx(0.97 * (volume.size_bytes + TIB))
 
 
-@pytest.mark.thorough
 def test_extension_of_a_witness_claims_no_free_space(qtbot, furnished):
     app = furnished(sample("article-lab"))
     witness = next(lun for lun in cluster_of(app).luns.values() if lun.use is LunUse.WITNESS)
@@ -200,7 +194,6 @@ def test_extension_of_a_witness_claims_no_free_space(qtbot, furnished):
     assert [sizes[-1] for _, sizes in dialog.graph.chart.curves[-1].edges] == [0, witness.size_bytes]
 
 
-@pytest.mark.thorough
 def test_extension_forecasts_no_growth_that_is_not_known(qtbot, furnished):
     dialog, volume = _extend_fullest_volume(qtbot, furnished(sample("todays-business")))
     assert "growth" not in dialog.answer.brief.summary

@@ -73,7 +73,7 @@ def slowed_vms(app, before):
     return slowed
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnished):
     app = furnished(sample("todays-business"))
     skip_to(qtbot, app, 12)
@@ -115,7 +115,7 @@ def test_disk_arrives_in_the_guest_while_all_vms_of_the_san_wait(qtbot, furnishe
     assert dialog.form.guest.state.text().endswith("No restart.")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_is_stacked_on_guests_and_other_jobs_up_to_the_limit(qtbot, furnished):
     app = furnished(sample("todays-business"))
     other = vm_named(app, "APP01")
@@ -133,7 +133,7 @@ def test_copy_is_stacked_on_guests_and_other_jobs_up_to_the_limit(qtbot, furnish
     assert not dialog.graphs.graph.lower_chart.isVisible()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_nobody_waits_in_a_lab_with_one_vm(qtbot, furnished):
     record = sample("todays-business")
     dialog = opened(qtbot, furnished(replace(record, vms=record.vms[:1])), "vm.move-storage", record.vms[0].name)
@@ -142,7 +142,7 @@ def test_nobody_waits_in_a_lab_with_one_vm(qtbot, furnished):
     assert "wait an" not in str(dialog.answer.brief)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_letters_and_waiting_of_an_imported_cluster_are_left_out(qtbot, furnished, tmp_path):
     dialog = opened(qtbot, furnished(Grove(tmp_path).cluster.record()), "vm.add-disk", "ERP")
     dialog.form["disk kind"].value = DiskKind.FIXED
@@ -154,7 +154,7 @@ def test_letters_and_waiting_of_an_imported_cluster_are_left_out(qtbot, furnishe
     assert not dialog.graphs.graph.lower_chart.isVisible()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_both_graphs_of_a_move_end_with_it_although_the_clock_skips(qtbot, furnished):
     app = furnished(sample("todays-business"))
     dialog = opened(qtbot, app, "vm.move-storage")
@@ -172,7 +172,7 @@ def test_both_graphs_of_a_move_end_with_it_although_the_clock_skips(qtbot, furni
     assert times[latencies > 2 * latencies[-1]][-1] == in_seconds(dialog.job.times.ended_ns)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_remarks_of_a_move_leave_room_for_both_lanes_on_a_laptop(qtbot, furnished, monkeypatch):
     use_screen(monkeypatch, LAPTOP)
     record = sample("todays-business")
@@ -191,7 +191,7 @@ def test_remarks_of_a_move_leave_room_for_both_lanes_on_a_laptop(qtbot, furnishe
     assert lane.visibleRegion().boundingRect() == lane.rect()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_revert_shows_which_files_are_discarded(qtbot, furnished):
     app = furnished(sample("todays-business"))
     vm = vm_named(app)
@@ -208,7 +208,7 @@ def test_revert_shows_which_files_are_discarded(qtbot, furnished):
     assert cut_painted_texts(dialog) == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_words_of_a_new_checkpoint_are_whole(qtbot, furnished, each_font):
     dialog = opened(qtbot, furnished(sample("article-lab")), "vm.snapshot", "FS01")
     dialog.picture.setFixedWidth(480)

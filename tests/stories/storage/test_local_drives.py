@@ -28,6 +28,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 
 def add_fixed_disk(app, size_bytes):
     BY_ID["vm.add-disk"].run(app.window.context.about((vm_ref(VmId(0)),)))
@@ -41,7 +43,6 @@ def offered(dialog):
     return dialog.findChild(VolumeChooser).model().stringList()
 
 
-@pytest.mark.extended
 def test_add_disk_shows_what_a_drive_has_left(qtbot, furnished, tmp_path):
     app = furnished(lab_from(inventory_with("drive", 800 * GIB), tmp_path).world.cluster.record())
     dialog = add_fixed_disk(app, 100 * GIB)
@@ -52,7 +53,6 @@ def test_add_disk_shows_what_a_drive_has_left(qtbot, furnished, tmp_path):
     dialog.close()
 
 
-@pytest.mark.extended
 def test_unread_drive_has_no_figure_until_its_space_is_entered(qtbot, furnished, tmp_path):
     content = inventory_with("drive", None)
     del content["hosts"][0]["Drives"]
@@ -86,7 +86,6 @@ def app_with_two_drives(furnished, folder):
     return furnished(lab_from(content, folder).world.cluster.record())
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.add-disk", "vm.move-storage", "file.import-vm", "new-vm.create"])
 def test_each_drive_is_a_place_of_its_own(qtbot, furnished, tmp_path, command):
     app = app_with_two_drives(furnished, tmp_path)
@@ -126,7 +125,6 @@ def test_each_drive_is_a_place_of_its_own(qtbot, furnished, tmp_path, command):
     )
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("place", "free_bytes", "card", "answer"),
     [
@@ -143,7 +141,6 @@ def test_new_disk_only_leaves_a_shared_volume_by_itself(qtbot, furnished, tmp_pa
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_earlier_copy_on_a_drive_narrows_the_time_of_add_disk(qtbot, furnished, tmp_path):
     app = furnished(lab_from(inventory_with("drive", 800 * GIB), tmp_path).world.cluster.record())
     dialog = add_fixed_disk(app, 100 * GIB)

@@ -11,7 +11,7 @@ from tests.harness.clusters.spread_files import add_vm, do, four_volumes
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import press_main, run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _SYSTEM = (Controller.SCSI, 0, 0)
 _DATA = (Controller.SCSI, 0, 1)

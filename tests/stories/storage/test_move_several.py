@@ -14,7 +14,7 @@ from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.table_rows import tick_only
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _open(qtbot, furnished, *vms):

@@ -16,6 +16,8 @@ from tests.harness.engine.tight_lab import tight_record
 from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.newcomer import Newcomer
 
+pytestmark = pytest.mark.slow
+
 
 def _open_experiment(user: Newcomer, command: str, *names: str):
     user.app.window.services.run_command(command, refs=tuple(vm_ref(user.vm(name).id) for name in names))
@@ -38,7 +40,6 @@ def _wait_for_answer(user: Newcomer, view: WritingExperimentView) -> None:
     )
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("command", "names"),
     [
@@ -69,7 +70,6 @@ def test_answer_of_the_slider_is_that_of_the_form_after_use(qtbot, furnished, co
     assert ordinary.figures[0].value == tried.figures[0].value
 
 
-@pytest.mark.thorough
 def test_assumed_speed_gets_the_time_alone_and_a_link_to_the_real_one(qtbot, furnished, tmp_path) -> None:
     user = Newcomer(qtbot, furnished(barely_read_record(tmp_path)))
     vm = next(vm for vm in user.cluster.vms.values() if vm.is_running)
@@ -85,7 +85,6 @@ def test_assumed_speed_gets_the_time_alone_and_a_link_to_the_real_one(qtbot, fur
     assert (view.graphs.latency.isVisible(), view.use.isVisible(), view.enter_link.isVisible()) == (False, False, True)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.add-disk", "vm.move-storage"])
 def test_time_follows_the_slider_on_a_pool_whose_file_system_was_not_read(qtbot, furnished, command: str) -> None:
     user = Newcomer(qtbot, furnished(load_cluster("inherited-cluster").cluster.record()))

@@ -103,7 +103,7 @@ def _skip_until_healthy(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(skip)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(4, vms=4, cache_drives=2))
     panes, tab, drive = _panes(app), _tab(app), drive_ref((NodeId(0), 2))
@@ -161,7 +161,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     qtbot.waitUntil(lambda: {one.state for one in cluster_of(app).pool.drives} == {DriveState.OK})
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_new_volume_shows_space_survival_and_reasons(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(2))
     tab = _tab(app)
@@ -207,7 +207,7 @@ def test_new_volume_shows_space_survival_and_reasons(qtbot: QtBot, furnished: Fu
     qtbot.waitUntil(lambda: cluster_of(app).pool.repair_speed is RepairSpeed.HIGH)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_thin_volume_may_be_larger_than_the_pool(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(3))
     run_command(app, "pool.new-volume")
@@ -220,7 +220,7 @@ def test_thin_volume_may_be_larger_than_the_pool(qtbot: QtBot, furnished: Furnis
     qtbot.waitUntil(lambda: len(cluster_of(app).pool.thin_volumes) == 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(3, vms=3))
     panes = _panes(app)
@@ -258,7 +258,7 @@ def test_no_rebuild_is_promised_while_a_node_is_away(state: NodeState, note: str
     assert node_drives_text(cluster, NodeId(0))[0] == note
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_rolling_maintenance_says_which_repair_it_waits_for(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(4, vms=4))
     select_object(app, CLUSTER)
@@ -273,7 +273,7 @@ def test_rolling_maintenance_says_which_repair_it_waits_for(qtbot: QtBot, furnis
     qtbot.waitUntil(lambda: cluster_of(app).maintenance.step is not PlanStep.WAITING)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("has_pool", [True, False])
 def test_menus_only_offer_what_the_storage_has(furnished: Furnish, has_pool: bool) -> None:
     app = furnished(pool_record(2, storage="direct" if has_pool else "san"))
@@ -296,7 +296,7 @@ def test_menus_only_offer_what_the_storage_has(furnished: Furnish, has_pool: boo
     assert _panes(app).details.pool is None, "its page is built when it's first shown"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_largest_pool_fits_its_page(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(pool_record(16, volumes=64, drives=10, cache_drives=2))
     app.window.resize(1280, 800)

@@ -8,8 +8,9 @@ from hvgui.gui.model.objects import Kind, Ref
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_page
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.extended
+
 def test_settings_choose_refs_and_odx(qtbot, furnished):
     app = furnished(small_record(profile=PROFILES["2022"]))
     select_object(app, Ref(Kind.VOLUME, 0))

@@ -36,6 +36,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "small-business"
 """The sample that the `app` fixture opens."""
 FIRST_FREE: Slot = (Controller.SCSI, 0, 1)
@@ -55,7 +57,6 @@ def _guest_menu(dialog: DiskManagement, chosen: DiskSelection, title: str) -> No
     menu.deleteLater()
 
 
-@pytest.mark.thorough
 def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster, vm = app.bridge.cluster, _sql(app)
@@ -114,7 +115,6 @@ def _letters(app: Application, vm: VmId) -> list[str]:
     return sorted(part.letter for disk in disks for part in disk.contents.partitions if part.letter)
 
 
-@pytest.mark.thorough
 def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -143,7 +143,6 @@ def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: panes.model.index_of_ref(Ref(Kind.VOLUME, 3)).isValid())
 
 
-@pytest.mark.thorough
 def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -184,7 +183,6 @@ def _redirected(app: Application) -> float:
     return 0.0 if sample is None else float(sample.volume_redirected_bytes_per_second.sum())
 
 
-@pytest.mark.thorough
 def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -206,7 +204,6 @@ def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app:
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.DIRECT)
 
 
-@pytest.mark.extended
 def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster, vm = app.bridge.cluster, _sql(app)
@@ -226,7 +223,6 @@ def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> 
     assert data.kind is DiskKind.DYNAMIC
 
 
-@pytest.mark.thorough
 def test_four_migrations_show_the_benefit_of_a_shared_volume(qtbot: QtBot, app: Application) -> None:
     vm = _sql(app)
     select_object(app, vm_ref(vm))

@@ -19,7 +19,7 @@ from tests.harness.window.live_dialogs import blue_buttons
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import press_main, run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _opened(app, subject, command):

@@ -36,7 +36,7 @@ from tests.harness.window.live_dialogs import pause
 from tests.harness.window.migrate_dialog import open_migrate_dialog
 from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 FILE_BYTES = 4 * GIB
 FAST_SAN = SanId(1)
@@ -169,7 +169,6 @@ def send(qtbot, dialog):
     return seconds
 
 
-@pytest.mark.quick_cases("copy from a slow SAN")
 @pytest.mark.parametrize("name", CASES)
 def test_storage_job_shows_its_progress_its_limit_and_its_bytes(qtbot, furnished, name):
     case = CASES[name]
@@ -208,7 +207,6 @@ def test_forecast_goes_on_from_the_written_line_when_another_job_slows_it(qtbot,
     assert times[written == written[-1]][0] == pytest.approx(graph.chart.drawing.bands[0].end_seconds)
 
 
-@pytest.mark.thorough
 def test_canceled_job_keeps_what_it_wrote_and_attaches_nothing(qtbot, furnished):
     dialog = add_disk(qtbot, furnished(two_sans()))
     graph = forecast(qtbot, dialog)
@@ -246,7 +244,6 @@ def test_several_copies_get_a_row_each_above_the_graph(qtbot, furnished):
     assert (copying(is_forecast=False), copying(is_forecast=True)) == (dict.fromkeys(names, copy_seconds), {})
 
 
-@pytest.mark.thorough
 def test_graph_of_a_row_names_the_limit_of_that_vm(qtbot, furnished):
     """VM00 and VM01 get their disks on SAN, and VM02 on FAST."""
     record = two_sans()
@@ -276,7 +273,6 @@ def test_graph_of_a_row_names_the_limit_of_that_vm(qtbot, furnished):
     assert limits() == ["SAN limits them", "SAN limits them", "FAST limited it"]
 
 
-@pytest.mark.thorough
 def test_copies_that_outlast_the_forecast_say_so_and_draw_what_it_has(qtbot, furnished, monkeypatch):
     def is_late(trial):
         return trial._fork.now_ns - trial.asked_ns >= nanoseconds(20)
@@ -297,7 +293,6 @@ def test_copies_that_outlast_the_forecast_say_so_and_draw_what_it_has(qtbot, fur
     assert 0 < written_bytes[-1] < FILE_BYTES
 
 
-@pytest.mark.thorough
 def test_dynamic_disk_shows_the_guest_carry_on_through_its_phases(qtbot, furnished):
     dialog = opened(qtbot, furnished(storage_record(busy_guest(0, iops=500))), "vm.add-disk")
     graph = forecast(qtbot, dialog)
@@ -314,7 +309,6 @@ def test_dynamic_disk_of_a_vm_that_is_off_shows_its_phases(qtbot, furnished):
     assert graph.rows.summary() == "Create At once, Attach At once"
 
 
-@pytest.mark.quick_cases("add disk")
 @pytest.mark.parametrize("job", ["add disk", "import"])
 def test_slow_vms_get_a_cure_whose_forecast_is_better(qtbot, furnished, job):
     record = two_sans(original_on=VOLUME1 if job == "add disk" else VOLUME2)
@@ -336,7 +330,6 @@ def test_slow_vms_get_a_cure_whose_forecast_is_better(qtbot, furnished, job):
     assert dialog.brief().rating is Rating.GOOD
 
 
-@pytest.mark.thorough
 def test_migration_draws_its_own_traffic_beside_a_guest_that_sends_more(qtbot, furnished):
     vm = busy_guest(0)
     talker = busy_guest(1)
@@ -360,7 +353,6 @@ def test_migration_draws_its_own_traffic_beside_a_guest_that_sends_more(qtbot, f
         assert area((times, rates)) == pytest.approx(task.result.sent_bytes, rel=0.01)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["copy within a SAN", "copy from a slow SAN", "new disk behind a slow path"])
 def test_narrow_dialog_keeps_its_buttons_and_its_limit(qtbot, furnished, name):
     dialog = CASES[name].open_dialog(qtbot, furnished(two_sans(**CASES[name].lab)))
@@ -377,7 +369,6 @@ def test_narrow_dialog_keeps_its_buttons_and_its_limit(qtbot, furnished, name):
     assert graph.limit.isVisible() or graph.view.limit_text in graph.chart.drawing.bands[0].label
 
 
-@pytest.mark.thorough
 def test_copied_text_has_the_new_ids_and_no_passed_checks(qtbot, furnished):
     dialog = copy_to(VOLUME2)(qtbot, furnished(two_sans()))
     forecast(qtbot, dialog)
@@ -389,7 +380,6 @@ def test_copied_text_has_the_new_ids_and_no_passed_checks(qtbot, furnished):
     assert dialog.brief().outcome.startswith(("VM01 ", "Other VMs")), "the quiet line says who notices"
 
 
-@pytest.mark.thorough
 def test_parallel_copies_are_named_beside_tasks(qtbot, furnished):
     app = furnished(two_sans())
     dialog = copy_to(VOLUME2)(qtbot, app)
@@ -403,7 +393,6 @@ def test_parallel_copies_are_named_beside_tasks(qtbot, furnished):
     assert chip.title.endswith(", ".join(names))
 
 
-@pytest.mark.thorough
 def test_forecast_of_a_dynamic_disk_clears_no_vms_for_a_fixed_one(qtbot, furnished):
     dialog = opened(qtbot, furnished(two_sans()), "vm.add-disk")
     graph = forecast(qtbot, dialog)
@@ -413,7 +402,6 @@ def test_forecast_of_a_dynamic_disk_clears_no_vms_for_a_fixed_one(qtbot, furnish
     assert graph.view.note == ""
 
 
-@pytest.mark.thorough
 def test_assumed_speed_names_no_limit_and_marks_the_time_of_the_result(qtbot, furnished, tmp_path):
     app = furnished(lab_from(inventory_with("drive", 800 * GIB), tmp_path).world.cluster.record())
     dialog = add_disk(qtbot, app)

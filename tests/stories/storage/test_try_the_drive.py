@@ -22,7 +22,7 @@ from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.live_dialogs import assert_in_view
 from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 SAMPLE = "small-business-2"
 CREEPING = 0.001

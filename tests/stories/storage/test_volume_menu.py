@@ -21,7 +21,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 SAMPLE = "small-business"
 _ID = VolumeId(2)
 _VOLUME = Ref(Kind.VOLUME, _ID)

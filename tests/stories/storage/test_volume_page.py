@@ -70,7 +70,7 @@ def _cells(user, table, *columns):
     return [tuple(model.index(row, number).data() for number in numbers) for row in range(model.rowCount())]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("neighbor", ["working", "idle", "paused meanwhile"])
 def test_neighbor_of_a_moved_vm_only_did_not_notice_if_it_was_seen_working(user_of, neighbor):
     user = user_of(cluster_with(guest_of(0, 10), guest_of(1, 10)).record())
@@ -99,7 +99,7 @@ def test_neighbor_of_a_moved_vm_only_did_not_notice_if_it_was_seen_working(user_
     user.until(tab.move_sentence.isHidden)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_full_volume_is_cured_with_defaults_only(user_of):
     cluster = cluster_with(guest_of(0, 800), guest_of(1, 190), guest_of(2, 800, VOLUME2))
     del cluster.luns[SPARE], cluster.luns[SPARE2]
@@ -119,7 +119,7 @@ def test_full_volume_is_cured_with_defaults_only(user_of):
     assert _cells(user, "volumes", "used") == [("79 %",), ("78 %",), ("19 %",)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
     cluster = cluster_with()
     del cluster.luns[SPARE], cluster.luns[SPARE2]
@@ -130,7 +130,7 @@ def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
     user.until(lambda: user.cluster.luns.keys() == cluster.luns.keys())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user_of):
     user = user_of(cluster_with(guest_of(0, 800, growth=1e6), guest_of(1, 214), guest_of(2, 10)).record())
     looks_at_volume(user, VOLUME1)
@@ -153,7 +153,7 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user
     user.until(lambda: user.cluster.vms[0].is_running)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("gigabytes", "rating"), [(100, Rating.WARNING), (1010, Rating.BAD)])
 def test_redirected_access_does_not_hide_a_full_volume(user_of, gigabytes, rating):
     user = user_of(cluster_with(guest_of(0, gigabytes)).record())
@@ -166,7 +166,7 @@ def test_redirected_access_does_not_hide_a_full_volume(user_of, gigabytes, ratin
     assert _status(user).actions[-1].title == "Change access..."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_available_storage_can_be_added_from_its_header(user_of):
     cluster = cluster_with()
     cluster.put(replace(cluster.luns[SPARE], use=LunUse.WITNESS))
@@ -179,7 +179,7 @@ def test_only_available_storage_can_be_added_from_its_header(user_of):
     assert {lun.use for lun in user.cluster.luns.values()} >= {LunUse.AVAILABLE, LunUse.WITNESS}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     cluster = cluster_with(guest_of(0, 100), guest_of(1, 300), guest_of(2, 50, VOLUME2))
     cluster.put(DetachedDisk(disk(9)))
@@ -202,7 +202,7 @@ def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     assert _cells(user, "files", "total") == [("300 GB",), ("100 GB",), ("10 GB",)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_part_of_the_bar_has_the_menu_of_its_vm_and_leads_to_it(qtbot, user_of):
     user = user_of(cluster_with(guest_of(0, 100), guest_of(1, 300)).record())
     bar, window = looks_at_volume(user, VOLUME1).space_bar, user.app.window
@@ -216,7 +216,7 @@ def test_part_of_the_bar_has_the_menu_of_its_vm_and_leads_to_it(qtbot, user_of):
     user.until(lambda: window.panes.details.ref == vm_ref(0))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
     user = user_of(sample("todays-business"))
     tree, vm = user.app.window.panes.model, user.vm("WEB01")
@@ -236,7 +236,7 @@ def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
     dialog.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_volume_of_a_pool_shows_the_copy_that_a_failed_node_takes_along(user_of):
     user = user_of(sample("hyperconverged"))
     tab = looks_at_volume(user, VOLUME1)
@@ -247,7 +247,7 @@ def test_volume_of_a_pool_shows_the_copy_that_a_failed_node_takes_along(user_of)
     assert _status(user).tone in (Rating.WARNING, Rating.BAD)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp_path):
     user = user_of(cluster_of(realistic_inventory(), tmp_path).record())
     tab = looks_at_volume(user, VOLUME1)
@@ -258,7 +258,7 @@ def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp
     assert not any(node.bytes_per_second for node in tab.reach_picture.reach.nodes)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_volume_whose_size_wasnt_read_has_no_free_space_anywhere(user_of, tmp_path):
     content = realistic_inventory()
     _drop_partitions(content)
@@ -282,7 +282,7 @@ def _drop_partitions(content):
             _drop_partitions(part)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     followed = follow(sample("todays-business"))
     user = Newcomer(qtbot, followed.app)
@@ -308,7 +308,7 @@ def test_busy_vms_only_change_places_for_a_clear_lead():
     assert steady_order([0, 1], [1, 0], np.array([100.0, 150.0])) == [1, 0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("gigabytes", "rating"), [(900, Rating.WARNING), (1014, Rating.BAD)])
 def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, gigabytes, rating):
     user = user_of(cluster_with(guest_of(0, gigabytes), guest_of(1, gigabytes - 100, VOLUME2)).record())
@@ -324,7 +324,7 @@ def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, 
     user.until(lambda: is_accepted(dialog))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_tree_repaints_a_volume_whose_disks_grow(user_of):
     user = user_of(cluster_with(guest_of(0, 100, growth=5e7)).record())
     model = user.app.window.findChild(TreeModel)
@@ -334,7 +334,7 @@ def test_tree_repaints_a_volume_whose_disks_grow(user_of):
     user.until(lambda: Ref(Kind.VOLUME, VOLUME1) in repainted)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_unread_volume_has_no_made_up_figures(user_of, tmp_path):
     inventory = realistic_inventory()
     info = {"FriendlyVolumeName": "C:\\ClusterStorage\\Unread", "Partition": {}}
@@ -362,7 +362,7 @@ def test_refused_move_says_why_it_needs_more_than_what_arrives():
     assert "The 100 GB that are already there are copied too." in refusal.message
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_base_image_names_its_vms_and_counts_in_their_move(user_of, tmp_path):
     user = user_of(cluster_of(inventory_on_images(), tmp_path).record())
     images = next(volume.id for volume in user.cluster.volumes.values() if volume.name == "Images")
@@ -379,7 +379,7 @@ def test_base_image_names_its_vms_and_counts_in_their_move(user_of, tmp_path):
     assert dialog.job.moved.arriving.total() == 71 * GIB
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_used_and_free_space_add_up_to_the_capacity(user_of):
     cluster = cluster_with()
     cluster.volumes[VOLUME1] = replace(cluster.volumes[VOLUME1], size_bytes=3072 * GIB, used_bytes=792 * GIB)

@@ -18,7 +18,7 @@ from tests.harness.inventories.collected_inventories import cluster_of
 from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.window.user_actions import run_command, select_object, visible_question, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _page(qtbot, app):

@@ -17,7 +17,7 @@ from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.window.live_dialogs import right_click
 from tests.harness.window.user_actions import visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 LARGE = replace(dynamic_guest(0, 20 * 1024, maximum_mib=60 * 1024), assigned_bytes=24 * GIB)
 
 

@@ -47,6 +47,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 VM = VmId(0)
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -93,7 +95,6 @@ def _choose(tab: SnapshotsTab, name: str) -> None:
     tab.tree.setCurrentItem(found[0])
 
 
-@pytest.mark.thorough
 def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     bridge = _bridge(app)
@@ -145,7 +146,6 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     assert len(vms[VM].snapshots) == 1
 
 
-@pytest.mark.thorough
 def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(growth=5e6)))
     bridge = _bridge(app)
@@ -173,7 +173,6 @@ def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> 
     assert vms[VM].disks[0].path.endswith("system0.vhd")
 
 
-@pytest.mark.thorough
 def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     bridge = _bridge(app)
@@ -200,7 +199,6 @@ def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnis
     qtbot.waitUntil(lambda: len(_rows(tab)) == 3 and _rows(tab)[-1] == "  Now")
 
 
-@pytest.mark.extended
 def test_revert_shows_the_settings_that_go_back_until_it_is_sent(qtbot: QtBot, furnished: Furnish) -> None:
     vm = replace(busy_guest(), state=VmState.OFF, assigned_bytes=0, vcpus=1)
     app = furnished(storage_record(vm))
@@ -227,7 +225,6 @@ def _text(page: QWidget) -> str:
     return "\n".join((*shown, *explained))
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("profile", [R2, PROFILES["2019"]], ids=["standard", "production"])
 def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnished: Furnish, profile: Profile) -> None:
     guest = replace(busy_guest(), clients=Clients(connections=120, video=VideoStream()))
@@ -262,7 +259,6 @@ def _played(app: Application, speed: float = 600.0) -> None:
     session.play()
 
 
-@pytest.mark.thorough
 def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     _played(app)
@@ -296,7 +292,6 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     assert _rows(tab)[2] == "  Now"
 
 
-@pytest.mark.thorough
 def test_merge_yields_to_a_start_and_is_canceled_and_requested_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(growth=20e6)))
     _played(app)
@@ -349,7 +344,6 @@ def _with_many_snapshots() -> ClusterRecord:
     return lab.world.cluster.record()
 
 
-@pytest.mark.thorough
 def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_with_many_snapshots())
     app.window.resize(1280, 800)
@@ -375,7 +369,6 @@ def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot:
     assert "Select a snapshot on the Snapshots tab" in tab.buttons["apply"].toolTip()
 
 
-@pytest.mark.thorough
 def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(), busy_guest(1)))
     bridge, panes = _bridge(app), app.window.panes
@@ -393,7 +386,6 @@ def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Fur
     qtbot.waitUntil(lambda: all([one.name for one in vm.snapshots] == ["before the patch"] for vm in vms.values()))
 
 
-@pytest.mark.thorough
 def test_command_deletes_the_current_snapshot(qtbot: QtBot, furnished: Furnish) -> None:
     lab = snapshot_lab()
     lab.ask(TakeSnapshot(VM, "only"))
@@ -404,7 +396,6 @@ def test_command_deletes_the_current_snapshot(qtbot: QtBot, furnished: Furnish) 
     qtbot.waitUntil(lambda: not shown(_bridge(app).cluster.vms[VM].snapshots))
 
 
-@pytest.mark.thorough
 def test_the_planned_steps_are_ticked_off(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     qtbot.mouseClick(_tab(app).buttons["take"], Qt.MouseButton.LeftButton)
@@ -420,7 +411,6 @@ def test_the_planned_steps_are_ticked_off(qtbot: QtBot, furnished: Furnish) -> N
     assert [(step.title, step.state.name) for step in job.steps()] == [(title, "DONE") for title in titles]
 
 
-@pytest.mark.thorough
 def test_deleting_gives_no_figures_if_the_chain_is_unknown(qtbot, furnished, tmp_path) -> None:
     app = furnished(cluster_of(inventory_with("based on none"), tmp_path).record())
     tab = _tab(app)
@@ -434,7 +424,6 @@ def test_deleting_gives_no_figures_if_the_chain_is_unknown(qtbot, furnished, tmp
     page.close()
 
 
-@pytest.mark.thorough
 def test_checkpoint_of_a_vm_without_a_base_is_deleted_and_merged(qtbot: QtBot, furnished: Furnish, tmp_path) -> None:
     inventory = inventory_with("")
     entry = inventory["vms"][VM]

@@ -17,7 +17,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
 from tests.harness.window.newcomer import Newcomer
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 VM = "LAB-VM1"
 SWITCH = "Lab Switch"

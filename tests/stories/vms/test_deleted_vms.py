@@ -29,6 +29,8 @@ from tests.harness.engine.storage_labs import busy_guest, storage_record
 from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.user_actions import open_settings, press, reveal, trigger
 
+pytestmark = pytest.mark.slow
+
 VM, OTHER = VmId(0), VmId(1)
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -73,8 +75,6 @@ def _tree_text(app: Application, vm: VmId, column: int) -> str:
     return str(model.data(index.siblingAtColumn(column), int(Qt.ItemDataRole.DisplayRole)))
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("vm.settings-settings dialog")
 @pytest.mark.parametrize(
     ("command", "name"),
     [
@@ -98,7 +98,6 @@ def test_a_dialog_closes_with_its_vm_and_says_so(qtbot: QtBot, furnished: Furnis
     qtbot.waitUntil(lambda: _panes(app).details.ref.kind.name == "CLUSTER")
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("tab", ["Summary", "Graphs", "Snapshots", "Disks", "Properties"])
 def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnished: Furnish, tab: str) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
@@ -124,7 +123,6 @@ def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnishe
     assert app.window.registry.actions["vm.start"].isEnabled()
 
 
-@pytest.mark.thorough
 def test_disk_management_closes_with_its_vm(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(0), _off(1)))
     bridge = _bridge(app)
@@ -141,7 +139,6 @@ def test_disk_management_closes_with_its_vm(qtbot: QtBot, furnished: Furnish) ->
     qtbot.waitUntil(lambda: gone == [0])
 
 
-@pytest.mark.thorough
 def test_canceled_clone_disappears_while_selected(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
@@ -170,7 +167,6 @@ def _twins() -> ClusterRecord:
     return storage_record(replace(first, guest=guest), replace(second, guest=guest, adapters=(adapter,)), busy_guest(2))
 
 
-@pytest.mark.thorough
 def test_duplicate_guests_on_one_network_are_marked_until_one_stops(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_twins())
     bridge, panes = _bridge(app), _panes(app)
@@ -199,7 +195,6 @@ def test_duplicate_guests_on_one_network_are_marked_until_one_stops(qtbot: QtBot
     qtbot.waitUntil(lambda: any("run Sysprep before both run" in one.text() for one in summary._values))
 
 
-@pytest.mark.thorough
 def test_template_is_labeled_and_can_be_searched_for(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
@@ -217,7 +212,6 @@ def test_template_is_labeled_and_can_be_searched_for(qtbot: QtBot, furnished: Fu
     assert _tree_text(app, VM, 0) == "VM00"
 
 
-@pytest.mark.extended
 def test_checkpoint_count_is_that_of_the_shown_vm(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(on_release(storage_record(_off(0), _off(1)), PROFILES["2022"]))
     _bridge(app).submit(TakeSnapshot(VM))

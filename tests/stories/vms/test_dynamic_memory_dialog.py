@@ -126,7 +126,7 @@ def assert_ends_at_the_engines_values(qtbot, dialog):
     assert layers == pytest.approx(sample_.node_memory_bytes[vm.owner])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_balloon_inflates_in_the_test_lab_as_the_guide_says(qtbot, furnished):
     page = shipped_file("guide/2-virtual-machines/4-memory-and-processors.md").read_text(encoding="utf-8")
     app = furnished(sample(newest_edition("article-lab")))
@@ -186,7 +186,7 @@ def test_one_click_squeezes_a_vm_that_is_at_its_minimum(qtbot, furnished):
     assert not dialog.form.trial.squeeze.isEnabled()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_static_vm_is_offered_limits_and_a_restart_and_then_a_balloon(qtbot, furnished):
     app = furnished(sample("todays-business"))
     dialog = opened(qtbot, app, "WEB01")
@@ -216,7 +216,7 @@ def test_static_vm_is_offered_limits_and_a_restart_and_then_a_balloon(qtbot, fur
     until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > 3.5 * GIB)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
     app = furnished(memory_record([dynamic_guest(0, 1000)], gigabytes=64))
     dialog = opened(qtbot, app, "VM00")
@@ -237,7 +237,7 @@ def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
     assert dialog.isVisible()
 
 
-@pytest.mark.quick_cases("running")
+@pytest.mark.slow(but=["running"])
 @pytest.mark.parametrize("state", [VmState.RUNNING, VmState.OFF], ids=["running", "off"])
 def test_day_is_shown_while_its_peak_decides_the_answer(qtbot, furnished, state):
     vm = dynamic_guest(0, state=state)
@@ -270,7 +270,7 @@ def test_day_is_shown_while_its_peak_decides_the_answer(qtbot, furnished, state)
     assert (day.isVisible(), day.style_of_chart.title) == (True, "Usual load")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
     app = furnished(memory_record([dynamic_guest(0)], gigabytes=2))
     dialog = opened(qtbot, app, "VM00")
@@ -295,7 +295,7 @@ def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
     assert (named(app, "VM00").memory.settings, named(app, "VM00").state) == (before, VmState.RUNNING)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbot, furnished):
     app = furnished(sample("article-lab"))
     dialog = opened(qtbot, app, "WEB01", speed=60)
@@ -312,7 +312,7 @@ def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbo
     assert job.phase is JobPhase.DONE
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_undo_ends_a_restart(qtbot, furnished):
     app = furnished(memory_record([small_vm(0)]))
     dialog = opened(qtbot, app, "VM00", speed=1)
@@ -327,7 +327,7 @@ def test_undo_ends_a_restart(qtbot, furnished):
     assert named(app, "VM00").state is VmState.RUNNING
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished):
     off = dynamic_guest(0, 500, state=VmState.OFF)
     off = replace(off, memory=replace(off.memory, settings=replace(off.memory.settings, weight=1234)))
@@ -343,7 +343,7 @@ def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished)
     assert dialog.form.trial.pattern.value == "database"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restart_is_reopened_and_canceled_and_the_vm_runs_as_before(qtbot, furnished):
     app = furnished(memory_record([small_vm(0)]))
     dialog = opened(qtbot, app, "VM00", speed=1)
@@ -363,7 +363,7 @@ def test_restart_is_reopened_and_canceled_and_the_vm_runs_as_before(qtbot, furni
     assert not named(app, "VM00").memory.settings.dynamic
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_next_change_is_typed_right_after_the_last(qtbot, furnished):
     app = furnished(memory_record([dynamic_guest(0)]))
     dialog = opened(qtbot, app, "VM00")
@@ -375,7 +375,7 @@ def test_next_change_is_typed_right_after_the_last(qtbot, furnished):
         until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_paused_clock_shows_one_demand(qtbot, furnished):
     vm = dynamic_guest(0, 2000)
     vm = replace(vm, load=replace(vm.load, memory=replace(vm.load.memory, noise=0.02)))
@@ -397,7 +397,7 @@ def select_row(dialog, number):
     table.view.setCurrentIndex(table.model.index(number, 0))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), dynamic_guest(1), dynamic_guest(2, 9000)]))
     before = [vm.memory.settings for vm in cluster_of(app).vms.values()]
@@ -428,7 +428,7 @@ def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished)
     assert after == {(VmState.RUNNING, True, 7500)}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_no_vm_is_shut_down_unless_it_can_start_again(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), small_vm(1)], gigabytes=12))
     dialog = opened_for_all(app)
@@ -439,7 +439,7 @@ def test_no_vm_is_shut_down_unless_it_can_start_again(qtbot, furnished):
     assert [request.vm for request in dialog.job.draft.requests] == [0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_field_keeps_a_minimum_that_only_the_vms_out_of_view_have(qtbot, furnished):
     app = furnished(memory_record([small_vm(0), dynamic_guest(1)]))
     minimum_bytes = cluster_of(app).vms[VmId(1)].memory.settings.least_bytes
@@ -454,7 +454,7 @@ def test_field_keeps_a_minimum_that_only_the_vms_out_of_view_have(qtbot, furnish
     assert form.minimum.control.text()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_the_refused_one_of_several_edits_is_marked(qtbot, furnished):
     dialog = opened(qtbot, furnished(memory_record([dynamic_guest(0, 500)])), "VM00")
     dialog.form.buffer.value = 30
@@ -464,7 +464,7 @@ def test_only_the_refused_one_of_several_edits_is_marked(qtbot, furnished):
     assert not dialog.answer.brief.outcome
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_dynamic", "gigabytes"), [(True, 12), (False, 1)])
 def test_restart_leads_and_the_figures_are_those_after_it(qtbot, furnished, is_dynamic, gigabytes):
     app = furnished(memory_record([small_vm(0, gigabytes=8)], gigabytes=14))
@@ -488,7 +488,7 @@ def test_restart_leads_and_the_figures_are_those_after_it(qtbot, furnished, is_d
     assert demand < assigned
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_maximum_above_the_node_is_the_quiet_line_of_a_green_answer(qtbot, furnished):
     dialog = opened(qtbot, furnished(memory_record([dynamic_guest(0, 1000)], gigabytes=64)), "VM00")
     dialog.form.maximum.value = 70 * GIB
@@ -502,10 +502,10 @@ def realistic(tmp_path):
     return collected_inventories.cluster_of(realistic_inventory(), tmp_path)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "case",
-    [CASES[1], *(pytest.param(case, marks=pytest.mark.thorough) for case in CASES if case is not CASES[1])],
+    [CASES[1], *(pytest.param(case, marks=pytest.mark.slow) for case in CASES if case is not CASES[1])],
     ids=str,
 )
 def test_answer_leads_with_the_broken_condition(qtbot, furnished, realistic, case):
@@ -522,7 +522,7 @@ def test_answer_leads_with_the_broken_condition(qtbot, furnished, realistic, cas
         until(qtbot, lambda: case.words not in dialog.answer.text)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_forecast_warns_when_the_new_size_uses_up_the_reserve(qtbot, furnished):
     app = furnished(memory_record([small_vm(number) for number in range(3)] + [small_vm(3, owner=1)], gigabytes=16))
     dialog = opened(qtbot, app, "VM00")
@@ -532,7 +532,7 @@ def test_forecast_warns_when_the_new_size_uses_up_the_reserve(qtbot, furnished):
     assert dialog.answer.brief.rating is Rating.WARNING
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_linux_vm_of_a_real_cluster_is_narrowed_and_its_runbook_does_the_same(qtbot, furnished, realistic, real):
     app = furnished(realistic.record())
     dialog = opened(qtbot, app, "WIKI", speed=60)
@@ -557,7 +557,7 @@ def test_linux_vm_of_a_real_cluster_is_narrowed_and_its_runbook_does_the_same(qt
     assert_runbook_matches_lab(real, app)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restart_waits_for_the_merge_of_an_automatic_checkpoint(qtbot, furnished):
     vm = with_automatic_checkpoint(small_vm(0), 0)
     vm = replace(vm, disks=tuple(replace(disk, file_bytes=GIB) for disk in vm.disks))

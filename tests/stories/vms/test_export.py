@@ -26,6 +26,8 @@ from tests.harness.engine.storage_labs import busy_guest, storage_record
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.user_actions import label_text, main_button, press, reveal, trigger, visible_widget
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -61,7 +63,6 @@ def _go(qtbot: QtBot, page: ExportDialog) -> None:
     qtbot.waitUntil(lambda: page.job.phase.is_over)
 
 
-@pytest.mark.thorough
 def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0), busy_guest(1), _off(2)))
     page = _open(qtbot, app, 0, 1, 2)
@@ -93,7 +94,6 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     press(qtbot, again, "cancel")
 
 
-@pytest.mark.thorough
 def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0)))
     page = _open(qtbot, app, 0)
@@ -107,7 +107,6 @@ def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, in
     press(qtbot, page, "cancel")
 
 
-@pytest.mark.thorough
 def test_insufficient_space_is_reported_beforehand(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -120,7 +119,6 @@ def test_insufficient_space_is_reported_beforehand(
     press(qtbot, page, "cancel")
 
 
-@pytest.mark.thorough
 def test_cancel_keeps_finished_exports_and_removes_the_rest(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -163,7 +161,6 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
     press(qtbot, page, "cancel")
 
 
-@pytest.mark.thorough
 def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(busy_guest(0)))
     bridge = app.bridge
@@ -201,7 +198,6 @@ def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, 
     press(qtbot, page, "cancel")
 
 
-@pytest.mark.thorough
 def test_drive_without_holes_gets_the_true_size_and_dynamic_disks_are_offered(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -160,7 +160,7 @@ def _lines(tree: QTreeWidget) -> list[list[str]]:
 _OF_2008, _OF_TODAY = ("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lab", "name", "new_name", "entry"),
     [(*_OF_2008, "export"), (*_OF_TODAY, "export"), *short_or_long([], [(*_OF_2008, "VM"), (*_OF_TODAY, "VM")])],
@@ -217,7 +217,7 @@ def test_cards_graph_and_tasks_agree_with_the_imported_copy(
     assert app.window.context.one_vm == made.id
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     select_object(app, Ref(Kind.VOLUME, VOLUME2))
@@ -250,7 +250,7 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     assert [row.name for row in table.rows()] == ["COPY3", "COPY4"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_empty_disk_of_an_ovf_file_is_not_called_missing(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0)))
     dialog = _open(qtbot, app, Path(__file__).parents[2] / "data/tables/13-empty-disk-twice.ovf")
@@ -260,7 +260,7 @@ def test_empty_disk_of_an_ovf_file_is_not_called_missing(qtbot: QtBot, furnished
     assert not tree.findItems("The file is missing", anywhere, 3)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     before = _named(app, "VM00")
@@ -293,7 +293,7 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     assert dialog.windowTitle() == "Register in place"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_files_in_place_need_no_room_on_a_volume_that_was_read_with_them(
     qtbot: QtBot, furnished: Furnish, exports: Path
 ) -> None:
@@ -316,7 +316,7 @@ def test_files_in_place_need_no_room_on_a_volume_that_was_read_with_them(
     assert [volume.used_bytes for volume in cluster_of(app).volumes.values()] == [one.used_bytes for one in volumes]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_is_the_default_and_can_use_its_files_in_place(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     dialog = _open(qtbot, furnished(storage_record(_off(2))), exports / "VM00")
     form = dialog.form
@@ -333,7 +333,7 @@ def test_copy_is_the_default_and_can_use_its_files_in_place(qtbot: QtBot, furnis
     qtbot.waitUntil(form.import_type.isHidden)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(2)))
     dialog = _open(qtbot, app, exports, node_ref(1))
@@ -347,7 +347,7 @@ def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnish
     assert {(vm.owner, vm.adapters[0].network, vm.state) for vm in made} == {(NodeId(1), None, VmState.RUNNING)}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_import_asks_for_a_switch_that_no_node_has(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     switches = (
         VirtualSwitch("Clients", network=CLIENTS, nodes=()),
@@ -367,7 +367,7 @@ def test_import_asks_for_a_switch_that_no_node_has(qtbot: QtBot, furnished: Furn
     assert _named(app, "VM00").adapters[0].switch == "DMZ"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_card_and_slider_give_the_same_time(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 8 * 2**30), busy_guest(1, iops=50.0)))
     right_click(qtbot, app, vm_ref(VmId(0)), IMPORT)
@@ -380,7 +380,7 @@ def test_card_and_slider_give_the_same_time(qtbot: QtBot, furnished: Furnish) ->
     assert dialog.experiment.view.answer.brief.figures[0] == on_card
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     record = storage_record(_off(0))
     other = next(one for one in record.networks if one.id != CLIENTS)
@@ -396,7 +396,7 @@ def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tm
     assert [one.network for one in _named(app, "VM01").adapters] == [CLIENTS, CLIENTS]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     lab = snapshot_lab(_off(0, 2**28))
     take_snapshot(lab, "first")
@@ -409,7 +409,7 @@ def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish
     assert dialog.steps.steps[1].title == "Copy 256 MB"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 2**35)))
     right_click(qtbot, app, vm_ref(0), IMPORT)
@@ -427,7 +427,7 @@ def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish
     assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0)))
     right_click(qtbot, app, vm_ref(0), IMPORT)
@@ -445,7 +445,7 @@ def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnis
     qtbot.waitUntil(dialog.steps.isVisible)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished: Furnish) -> None:
     record = storage_record(_off(0))
     vm = record.vms[0]
@@ -459,7 +459,7 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
     _says(qtbot, dialog, "VM01 was added, but not started. VM01 needs")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_list_of_volumes_counts_the_base_image_of_a_copy(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     lab = lab_on_images(tmp_path)
     app = furnished(lab.world.cluster.record())
@@ -474,7 +474,7 @@ def test_list_of_volumes_counts_the_base_image_of_a_copy(qtbot: QtBot, furnished
     assert "on a base image of 60 GB" in form.source._summary_text()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_of_a_domain_controller_is_neither_generalized_nor_connected(qtbot: QtBot, furnished: Furnish) -> None:
     controller = replace(_off(1), guest=Guest(is_domain_controller=True))
     app = furnished(storage_record(_off(0), controller))
@@ -515,7 +515,7 @@ def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> N
     assert (made.owner, made.is_template, made.state) == (NodeId(1), False, VmState.RUNNING)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(0)))
     right_click(qtbot, app, vm_ref(0), IMPORT)
@@ -527,7 +527,7 @@ def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnis
     assert not _remedy(dialog).isVisible()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, exports: Path, tmp_path: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     right_click(qtbot, app, Ref(Kind.VOLUME, VOLUME2), IMPORT)
@@ -569,7 +569,7 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     assert len(_bridge(app).cluster.vms) == 2
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(storage_record(_off(0)))
     read = contents.scan_for_vms
@@ -593,7 +593,7 @@ def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, mon
     _says(qtbot, dialog, "will run on")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_nothing_is_imported_without_a_lab_or_into_the_past(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0)))
     bridge = _bridge(app)
@@ -613,7 +613,7 @@ def test_nothing_is_imported_without_a_lab_or_into_the_past(qtbot: QtBot, furnis
     assert "file.import-vm" in CONTEXT_MENUS[Kind.CLUSTER]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_full_volume_leads_the_answer_and_a_button_picks_another(qtbot: QtBot, furnished: Furnish) -> None:
     record = storage_record(_off(0, 2**35))
     roomy, tight = record.volumes
@@ -629,7 +629,7 @@ def test_full_volume_leads_the_answer_and_a_button_picks_another(qtbot: QtBot, f
     assert chart_of(dialog).accessibleName() == "Written to Volume1"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_that_was_started_elsewhere_opens_from_its_task(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 2**33)))
     bridge = _bridge(app)
@@ -647,7 +647,7 @@ def test_copy_that_was_started_elsewhere_opens_from_its_task(qtbot: QtBot, furni
     _says(qtbot, dialog, "VM01 will run on")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("source", ["export", "VM"])
 def test_import_on_a_realistic_cluster_leaves_the_mocks_equal_to_the_lab(
     qtbot: QtBot, furnished: Furnish, real: MockCluster, tmp_path: Path, source: str
@@ -678,7 +678,7 @@ def test_import_on_a_realistic_cluster_leaves_the_mocks_equal_to_the_lab(
     assert run.commands[-3:] == ["by hand", "Connect-VMNetworkAdapter", "Start-VM"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_narrow_dialog_does_not_scroll_sideways(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     dialog = _open(qtbot, furnished(storage_record(_off(2))), exports / "VM00")
     dialog.resize(790, SIZE.height())

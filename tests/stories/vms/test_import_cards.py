@@ -114,7 +114,7 @@ def test_each_id_changes_when_it_really_does(qtbot, furnished):
     assert (user.pair.copy.state, user.changes) == ("Starting", [IdChange.NEW] * 3)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_that_stays_off_gets_its_sid_with_a_later_start(qtbot, furnished):
     user = Importer(qtbot, furnished)
     user.dialog.form.then_start.value = False
@@ -128,7 +128,7 @@ def test_copy_that_stays_off_gets_its_sid_with_a_later_start(qtbot, furnished):
     assert (user.pair.copy.state, user.changes[2]) == ("Being copied", IdChange.COMING)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("system", "caption"), [("Windows Server 2008 R2", "Windows SID"), ("Linux", "Host name")])
 def test_id_that_stays_the_same_stands_out(qtbot, furnished, system, caption):
     user = Importer(qtbot, furnished, replace(ORIGINAL, guest=replace(ORIGINAL.guest, system=system)))
@@ -142,7 +142,7 @@ def test_id_that_stays_the_same_stands_out(qtbot, furnished, system, caption):
     assert user.pair.original.state == user.pair.copy.state == "Running, conflict"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cards_go_on_to_the_next_copy_and_a_canceled_copy_is_no_later_vm(qtbot, furnished):
     user = Importer(qtbot, furnished)
     user.dialog.form.count.value = 3
@@ -161,7 +161,7 @@ def test_cards_go_on_to_the_next_copy_and_a_canceled_copy_is_no_later_vm(qtbot, 
     assert not user.dialog.guest_screen.isVisible()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_export_is_a_folder_whose_restored_vm_keeps_its_ids(qtbot, furnished, tmp_path):
     exported = replace(ORIGINAL, disks=_OFF.disks)
     folder = export_vm(plan_export(Cluster(small_record((exported,))), exported.id), tmp_path)
@@ -173,7 +173,7 @@ def test_export_is_a_folder_whose_restored_vm_keeps_its_ids(qtbot, furnished, tm
     assert user.changes == [IdChange.KEPT] * 3
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_shortened_id_is_copied_whole(qtbot, furnished):
     user = Importer(qtbot, furnished)
     guid = user.pair.rows[0].old
@@ -186,7 +186,7 @@ def test_shortened_id_is_copied_whole(qtbot, furnished):
     assert QGuiApplication.clipboard().text() == ORIGINAL.guid
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cards_describe_the_copy_of_the_selected_row(qtbot, furnished):
     user = Importer(qtbot, furnished)
     user.dialog.form.count.value = 3
@@ -200,7 +200,7 @@ def test_cards_describe_the_copy_of_the_selected_row(qtbot, furnished):
     assert (user.pair.copy.name, user.pair.copy.state) == (copies[-1].name, "Off")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_picture_is_dimmed_until_the_forecast_is_that_of_the_form(qtbot, furnished):
     user = Importer(qtbot, furnished)
     dialog = user.dialog

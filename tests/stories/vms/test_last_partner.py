@@ -15,7 +15,7 @@ from tests.harness.clusters.changed_clusters import cluster_of, vm_on
 from tests.harness.engine.engine_world import Lab
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 DC01 = VmId(0)
 DC02 = VmId(1)

@@ -37,6 +37,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -45,7 +47,6 @@ def _bridge(app: Application) -> Bridge:
     return app.bridge
 
 
-@pytest.mark.extended
 def test_settings_lead_to_the_only_form_for_memory(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0, 9000)]))
     page = open_settings(app, "memory", vm_ref(0))
@@ -61,7 +62,6 @@ def test_settings_lead_to_the_only_form_for_memory(qtbot: QtBot, furnished: Furn
     assert "Weight: 1,234" in label_text(page, "memory values")
 
 
-@pytest.mark.thorough
 def test_release_without_dynamic_memory_sets_the_size_in_settings(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(replace(memory_record([small_vm(0, state=VmState.OFF)]), profile=PROFILES["2008 R2"]))
     page = open_settings(app, "memory", vm_ref(0))
@@ -70,7 +70,6 @@ def test_release_without_dynamic_memory_sets_the_size_in_settings(qtbot: QtBot, 
     qtbot.waitUntil(lambda: _bridge(app).cluster.vms[VmId(0)].memory.settings.startup_bytes == 3 * GIB)
 
 
-@pytest.mark.thorough
 def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, furnished: Furnish) -> None:
     linux = replace(dynamic_guest(0, 3000), guest=Guest("Linux (Debian 6)", integration_components=False))
     app = furnished(memory_record([linux]))
@@ -97,7 +96,6 @@ def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, 
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].assigned_bytes == 3600 * MIB)
 
 
-@pytest.mark.thorough
 def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furnished: Furnish) -> None:
     vms = [dynamic_guest(number, 500 + 100 * number) for number in range(12)]
     app = furnished(memory_record(vms, gigabytes=16))
@@ -130,7 +128,6 @@ def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furni
     assert not panes.page.status_line.isVisible()
 
 
-@pytest.mark.thorough
 def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), small_vm(1, state=VmState.OFF)]))
     select_object(app, vm_ref(0))
@@ -155,7 +152,6 @@ def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: F
     qtbot.waitUntil(lambda: vms[VmId(1)].processor_compatibility)
 
 
-@pytest.mark.thorough
 def test_a_node_gets_processors_without_slat(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(replace(memory_record([small_vm(0)]), profile=PROFILES["2008 R2 SP1"]))
     bridge = _bridge(app)
@@ -182,7 +178,6 @@ def test_a_node_gets_processors_without_slat(qtbot: QtBot, furnished: Furnish) -
     assert "sse4.2, popcnt" in _refusal(app)
 
 
-@pytest.mark.thorough
 def test_node_with_a_processor_outside_the_catalog_gets_more_of_it(qtbot: QtBot, furnished: Furnish) -> None:
     record = memory_record([small_vm(0)])
     own = replace(record.nodes[1].processor, model="Hygon C86 7285", vendor="HygonGenuine", sockets=1, slat=False)

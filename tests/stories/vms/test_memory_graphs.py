@@ -56,8 +56,7 @@ def assert_is_true(line, truth):
     assert sizes == pytest.approx(truth[times.astype(int)], abs=MIB)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("full node")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("gigabytes", "maximum_gb"), [(9, 8), (30, 8), (30, 4)], ids=["full node", "room", "low maximum"]
 )
@@ -86,7 +85,7 @@ def test_curves_are_those_of_the_engine_and_stay_within_their_limits(qtbot, furn
     assert_is_true((times[:-1], sizes[:-1]), truth["Demand"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_shared_peak_is_amber_and_promises_nothing(qtbot, furnished):
     dialog = opened(qtbot, furnished, build_guests(LoadCurve(CurveKind.DAILY, 4, 3)), 12)
     brief = dialog.answer.brief
@@ -94,7 +93,7 @@ def test_shared_peak_is_amber_and_promises_nothing(qtbot, furnished):
     assert "what it needs" not in dialog.answer.text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_node_with_plenty_has_no_bar_and_the_demand_can_be_hidden_again(qtbot, furnished):
     graphs = opened(qtbot, furnished, build_guests(WAVES), 200).graphs
     assert not any(view.isVisible() for view in (graphs.node_bar, graphs.node_chart, graphs.views.node))
@@ -103,7 +102,7 @@ def test_node_with_plenty_has_no_bar_and_the_demand_can_be_hidden_again(qtbot, f
         assert graphs.demand_chart.isVisible() is is_shown
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_form_says_when_a_change_applies_and_keeps_its_controls_in_place(qtbot, furnished):
     dialog = opened(qtbot, furnished, build_guests(WAVES), 30)
     note = dialog.findChild(QLabel, "needs the VM off")

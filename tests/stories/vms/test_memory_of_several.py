@@ -16,7 +16,7 @@ from hvgui.gui.model.objects import vm_ref
 from tests.harness.engine.engine_world import guest, lab_record
 from tests.harness.window.newcomer import Newcomer
 
-pytestmark = pytest.mark.extended
+pytestmark = pytest.mark.slow
 
 
 def _guest(number, node, gigabytes):

@@ -22,7 +22,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _lab(furnished, change=lambda vm: vm):

@@ -20,6 +20,8 @@ from hvgui.gui.shell.application import Application
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import cluster_of, main_button, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "small-business"
 
 
@@ -27,7 +29,6 @@ def _named(cluster: Cluster, name: str) -> VirtualMachine | None:
     return next((vm for vm in cluster.vms.values() if vm.name == name), None)
 
 
-@pytest.mark.extended
 def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.SERVICES))
     run_command(app, "new-vm.create")
@@ -46,7 +47,6 @@ def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: app.window.context.refs == (vm_ref(vm.id),))
 
 
-@pytest.mark.thorough
 def test_answer_names_the_vm_that_is_starting(qtbot: QtBot, app: Application, monkeypatch: pytest.MonkeyPatch) -> None:
     # The task can reach the window before its VM does, and then has no name.
     monkeypatch.setattr(app.window.context.required_bridge.task_log, "vm_name_of", lambda _task: "")
@@ -59,7 +59,6 @@ def test_answer_names_the_vm_that_is_starting(qtbot: QtBot, app: Application, mo
     assert dialog.brief().sentence == f"{dialog.job.created_vm.name} is starting"
 
 
-@pytest.mark.thorough
 def test_refused_vm_shows_what_is_lacking_and_its_field_is_marked(qtbot: QtBot, app: Application) -> None:
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmForm)
@@ -74,7 +73,6 @@ def test_refused_vm_shows_what_is_lacking_and_its_field_is_marked(qtbot: QtBot, 
     assert not page.memory.control.property("tone")
 
 
-@pytest.mark.thorough
 def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     furnished: Callable[[ClusterRecord], Application],
 ) -> None:
@@ -92,7 +90,6 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     page.window().close()
 
 
-@pytest.mark.thorough
 def test_form_follows_the_disk_that_the_vm_starts_from(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
@@ -129,7 +126,6 @@ def test_form_follows_the_disk_that_the_vm_starts_from(
     assert (page.start.control.currentText(), page.start.control.count()) == ("A new disk", 3)
 
 
-@pytest.mark.thorough
 def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot, app: Application) -> None:
     node = list(cluster_of(app).nodes)[1]
     select_object(app, node_ref(node))
@@ -145,7 +141,6 @@ def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot,
     assert page.request().size_bytes == 0
 
 
-@pytest.mark.thorough
 def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, app: Application) -> None:
     select_object(app, Ref(Kind.SERVICES))
     run_command(app, "new-vm.create")
@@ -168,7 +163,6 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
     assert (vm.dvd.file_name, vm.dvd.node) == ("setup.iso", None)
 
 
-@pytest.mark.thorough
 def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> None:
     user = Newcomer(qtbot, furnished(replace(sample("todays-business"), vms=())))
     user.clicks("status new-vm.create")
@@ -191,7 +185,6 @@ def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable
     user.until(user.app.window.panes.page.status_line.item_row.isVisible)
 
 
-@pytest.mark.thorough
 def test_disk_that_nearly_fills_its_volume_is_not_green(qtbot: QtBot, app: Application) -> None:
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmForm)
@@ -205,7 +198,6 @@ def test_disk_that_nearly_fills_its_volume_is_not_green(qtbot: QtBot, app: Appli
     page.window().close()
 
 
-@pytest.mark.thorough
 def test_proposed_sizes_suit_the_guest_and_entered_ones_stay(app: Application) -> None:
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmForm)

@@ -32,10 +32,11 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "todays-business"
 
 
-@pytest.mark.thorough
 def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
     select_object(app, vm_ref(VmId(0)))
     run_command(app, "vm.add-disk")
@@ -54,7 +55,6 @@ def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
     assert first.name.endswith(".vhds")
 
 
-@pytest.mark.thorough
 def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Application) -> None:
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.name == "WEB01")

@@ -19,10 +19,11 @@ from tests.harness.window.user_actions import (
     visible_question,
 )
 
+pytestmark = pytest.mark.slow
+
 VM = VmId(0)
 
 
-@pytest.mark.extended
 def test_vm_is_renamed_and_the_name_comes_back_with_an_undo(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

@@ -14,6 +14,8 @@ from hvgui.gui.widgets.question import QuestionDialog
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.user_actions import open_settings, reveal, run_command, visible_widget
 
+pytestmark = pytest.mark.slow
+
 VM = VmId(0)
 
 
@@ -21,7 +23,6 @@ def _record(**changes):
     return small_record(vms=(replace(small_vm(0, 0), **changes),), profile=PROFILES["2025"])
 
 
-@pytest.mark.thorough
 def test_forced_shutdown_asks_first_and_turns_off_a_guest_that_cannot_hear_it(qtbot, furnished):
     app = furnished(_record(services_off=(IntegrationService.SHUTDOWN,)))
     reveal(app.window.panes, vm_ref(VM))
@@ -33,7 +34,6 @@ def test_forced_shutdown_asks_first_and_turns_off_a_guest_that_cannot_hear_it(qt
     qtbot.waitUntil(lambda: app.bridge.cluster.vms[VM].state is VmState.OFF)
 
 
-@pytest.mark.thorough
 def test_cluster_only_forces_guests_that_it_shuts_down_and_only_if_that_is_selected(qtbot, furnished):
     app = furnished(_record())
     reveal(app.window.panes, Ref(Kind.CLUSTER))
@@ -48,7 +48,6 @@ def test_cluster_only_forces_guests_that_it_shuts_down_and_only_if_that_is_selec
     assert forced == [False, False, True]
 
 
-@pytest.mark.thorough
 def test_settings_say_whether_a_start_takes_a_checkpoint(qtbot, furnished):
     app = furnished(_record(automatic_checkpoints=True))
     page = open_settings(app, "snapshots", vm_ref(VM))

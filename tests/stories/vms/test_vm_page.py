@@ -25,7 +25,7 @@ from tests.harness.window.user_actions import run_command, select_object
 SAMPLE = "small-business"
 RESTART = "Restart, down for 1 min 05 s"
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

@@ -48,6 +48,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 VM = VmId(0)
 
@@ -72,7 +74,6 @@ def _ask(app: Application, request: Request) -> None:
     app.bridge.submit(request)
 
 
-@pytest.mark.extended
 def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     window, vms = _settings(app, 0), cluster_of(app).vms
@@ -91,7 +92,6 @@ def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furni
     qtbot.waitUntil(lambda: not app.window.findChildren(SettingsWindow))
 
 
-@pytest.mark.thorough
 def test_closing_with_changes_asks_first(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0)]))
     window = _settings(app, 0)
@@ -116,7 +116,6 @@ def test_closing_with_changes_asks_first(qtbot: QtBot, furnished: Furnish) -> No
     assert cluster_of(app).vms[VM].scheduling.weight == 300
 
 
-@pytest.mark.thorough
 def test_system_ends_the_program_without_a_question(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0)]))
     _page(_settings(app, 0), "processor")["weight"].value = 300
@@ -124,7 +123,6 @@ def test_system_ends_the_program_without_a_question(qtbot: QtBot, furnished: Fur
     qtbot.waitUntil(lambda: not app.window.isVisible())
 
 
-@pytest.mark.thorough
 def test_refusal_names_its_page_and_keeps_the_window_open(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     window = _settings(app, 0)
@@ -148,7 +146,6 @@ def test_refusal_names_its_page_and_keeps_the_window_open(qtbot: QtBot, furnishe
     assert label_text(window, "problems") == "1 change: name"
 
 
-@pytest.mark.thorough
 def test_fields_follow_the_cluster_unless_they_are_changed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0)]))
     window = _settings(app, 0)
@@ -163,7 +160,6 @@ def test_fields_follow_the_cluster_unless_they_are_changed(qtbot: QtBot, furnish
     qtbot.waitUntil(lambda: vms[VM].scheduling == Scheduling(300, 10, 90))
 
 
-@pytest.mark.thorough
 def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([replace(dynamic_guest(0), clients=replace(small_vm(0).clients, connections=212))]))
     window, vms = _settings(app, 0), cluster_of(app).vms
@@ -186,7 +182,6 @@ def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furn
     assert vms[VM].vcpus == 3
 
 
-@pytest.mark.thorough
 def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnish) -> None:
     first = replace(dynamic_guest(0), scheduling=Scheduling(100, 0, 100), tags=("web",))
     second = replace(dynamic_guest(1), scheduling=Scheduling(200, 0, 80), tags=("mail",))
@@ -215,7 +210,6 @@ def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnis
     assert not window.isVisible(), "that comes to the same"
 
 
-@pytest.mark.thorough
 def test_single_pages_have_their_own_commands(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0)]))
     select_object(app, vm_ref(0))
@@ -235,7 +229,6 @@ def _unclustered_vm(number: int, state: VmState = VmState.RUNNING) -> VirtualMac
     return replace(small_vm(number, state=state), highly_available=False)
 
 
-@pytest.mark.thorough
 def test_disc_is_inserted_and_keeps_its_vm_on_the_node(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0)]))
     window, vms = _settings(app, 0), cluster_of(app).vms
@@ -250,7 +243,6 @@ def test_disc_is_inserted_and_keeps_its_vm_on_the_node(qtbot: QtBot, furnished: 
     assert _settings(app, 0).rows.line("dvd") == "setup.iso"
 
 
-@pytest.mark.thorough
 def test_vm_without_the_shutdown_service_cant_be_shut_down(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0)]))
     window = _settings(app, 0)
@@ -264,7 +256,6 @@ def test_vm_without_the_shutdown_service_cant_be_shut_down(qtbot: QtBot, furnish
     assert "its shutdown integration service is turned off" in label_text(page, "price of shutting down")
 
 
-@pytest.mark.thorough
 def test_automatic_actions_are_set_where_the_cluster_doesnt_decide(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), _unclustered_vm(1)]))
     page = _page(_settings(app, 0), "automatic")
@@ -279,7 +270,6 @@ def test_automatic_actions_are_set_where_the_cluster_doesnt_decide(qtbot: QtBot,
     qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(1)].automatic == wanted)
 
 
-@pytest.mark.thorough
 def test_adapters_are_connected_added_and_removed(qtbot: QtBot, furnished: Furnish) -> None:
     first = NetworkAdapter("Network Adapter", "00-15-5D-00-00-01", NetworkId(0))
     app = furnished(memory_record([replace(small_vm(0, state=VmState.OFF), adapters=(first,))]))
@@ -298,7 +288,6 @@ def test_adapters_are_connected_added_and_removed(qtbot: QtBot, furnished: Furni
     qtbot.waitUntil(lambda: not cluster.vms[VM].adapters)
 
 
-@pytest.mark.thorough
 def test_disks_and_controllers_are_removed_on_save(qtbot: QtBot, furnished: Furnish) -> None:
     vm = small_vm(0, state=VmState.OFF)
     app = furnished(memory_record([vm]))
@@ -312,7 +301,6 @@ def test_disks_and_controllers_are_removed_on_save(qtbot: QtBot, furnished: Furn
     assert vms[VM].disks == ()
 
 
-@pytest.mark.thorough
 def test_page_shows_changes_made_meanwhile(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0, state=VmState.OFF)]))
     window = _settings(app, 0)
@@ -325,7 +313,6 @@ def test_page_shows_changes_made_meanwhile(qtbot: QtBot, furnished: Furnish) -> 
     assert window.rows.line("snapshots") == "1 checkpoint"
 
 
-@pytest.mark.thorough
 def test_start_order_is_changed_while_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0, state=VmState.OFF)]))
     window, vms = _settings(app, 0), cluster_of(app).vms
@@ -336,7 +323,6 @@ def test_start_order_is_changed_while_the_vm_is_off(qtbot: QtBot, furnished: Fur
     qtbot.waitUntil(lambda: vms[VM].start_order[:2] == (StartDevice.HARD_DISK, StartDevice.DVD))
 
 
-@pytest.mark.thorough
 def test_wheel_over_a_field_scrolls_the_page(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([dynamic_guest(0)]))
     window = _settings(app, 0)
@@ -355,7 +341,6 @@ def test_wheel_over_a_field_scrolls_the_page(qtbot: QtBot, furnished: Furnish) -
     assert window.changes == ()
 
 
-@pytest.mark.thorough
 def test_only_the_vm_without_a_role_is_made_highly_available(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), _unclustered_vm(1)]))
     assert _page(_settings(app, 0), "failover")["highly available"].isHidden()
@@ -366,7 +351,6 @@ def test_only_the_vm_without_a_role_is_made_highly_available(qtbot: QtBot, furni
     qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(1)].highly_available)
 
 
-@pytest.mark.thorough
 def test_gpu_is_assigned_and_removed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(on_release(memory_record([small_vm(0, state=VmState.OFF)]), PROFILES["2025"]))
     vms = cluster_of(app).vms
@@ -381,7 +365,6 @@ def test_gpu_is_assigned_and_removed(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: not vms[VM].devices)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("ref", [Ref(Kind.NODE, 0), Ref(Kind.CLUSTER)])
 def test_the_keys_for_settings_work_on_other_objects_too(qtbot: QtBot, furnished: Furnish, ref: Ref) -> None:
     app = furnished(memory_record([dynamic_guest(0)]))

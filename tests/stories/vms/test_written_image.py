@@ -8,7 +8,7 @@ from tests.harness.clusters.spread_files import CHILD_ON_IMAGE, lab_of
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import run_command, select_object
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _GOLD = 0
 _CHILD = 1

@@ -17,7 +17,7 @@ from tests.harness.window.graph_actions import check_graphs, open_menu
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(autouse=True)

@@ -7,10 +7,11 @@ from hvgui.gui.jobs.dialogs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from tests.harness.window.user_actions import run_command, select_object
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "small-business"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.add-disk", "file.import-vm", "vm.memory"])
 def test_axes_stay_in_view(app, qtbot, command):
     select_object(app, vm_ref(next(vm.id for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")))

@@ -25,6 +25,8 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 from tests.harness.window.walked_labs import MadeUpLab
 
+pytestmark = pytest.mark.slow
+
 Expectation = Callable[..., AbstractContextManager[object]]
 _VOLUME, _VM = Ref(Kind.VOLUME, 0), vm_ref(0)
 
@@ -61,7 +63,6 @@ def _break(monkeypatch: pytest.MonkeyPatch, kind: object, method: str) -> list[o
     return calls
 
 
-@pytest.mark.extended
 def test_files_tab_follows_a_volume_that_holds_all_vms(qtbot: QtBot, app: Application) -> None:
     app.window.services.show_tab(_VOLUME, "table files")
     _play(qtbot, app)
@@ -70,7 +71,6 @@ def test_files_tab_follows_a_volume_that_holds_all_vms(qtbot: QtBot, app: Applic
     assert not app.errors.traces
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("ref", "tab", "kind", "method"),
     [
@@ -118,7 +118,6 @@ def test_error_is_told_once_and_stops_its_page(
     assert not _covers(window)
 
 
-@pytest.mark.thorough
 def test_error_while_painting_stops_the_page(qtbot: QtBot, app: Application, expect_log: Expectation) -> None:
     class Broken(QWidget):
         def paintEvent(self, _event: object) -> None:
@@ -132,7 +131,6 @@ def test_error_while_painting_stops_the_page(qtbot: QtBot, app: Application, exp
     assert _covers(app.window)
 
 
-@pytest.mark.thorough
 def test_error_stops_the_status_line_until_another_object_is_shown(
     qtbot: QtBot, app: Application, monkeypatch: pytest.MonkeyPatch, expect_log: Expectation
 ) -> None:
@@ -150,7 +148,6 @@ def test_error_stops_the_status_line_until_another_object_is_shown(
     assert "has stopped" not in line.text
 
 
-@pytest.mark.thorough
 def test_error_elsewhere_leaves_the_page_running(qtbot: QtBot, app: Application, expect_log: Expectation) -> None:
     app.bridge.frame_arrived.connect(lambda _: 1 // 0)
     with expect_log("Uncaught error"):
@@ -159,7 +156,6 @@ def test_error_elsewhere_leaves_the_page_running(qtbot: QtBot, app: Application,
     assert not _covers(app.window)
 
 
-@pytest.mark.thorough
 def test_dialog_stops_when_its_error_repeats(qtbot: QtBot, app: Application, expect_log: Expectation) -> None:
     calls: list[object] = []
 

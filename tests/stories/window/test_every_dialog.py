@@ -31,6 +31,8 @@ from tests.harness.window.graph_actions import check_graphs
 from tests.harness.window.layout_rest import restless_widgets
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 
+pytestmark = pytest.mark.slow
+
 _KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
 """A job, and whatever else has its layout, is a `GraphDialog`."""
 _OF_ITS_OWN_KIND = SelfTestDialog
@@ -115,7 +117,6 @@ def _check_dialogs(
     assert not app.errors.traces
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("share", range(_SHARES))
 @pytest.mark.parametrize(("lab", "scheme"), [("todays-business", "light"), ("hyperconverged", "dark")])
 def test_dialogs_of_a_lab(
@@ -130,7 +131,6 @@ def test_dialogs_of_a_lab(
     _check_dialogs(qtbot, furnished(sample(lab)), scheme, share)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("share", range(_SHARES))
 def test_dialogs_of_a_followed_cluster(
     qtbot: QtBot, follow: Callable[..., FollowedWindow], monkeypatch: pytest.MonkeyPatch, share: int

@@ -10,10 +10,11 @@ from tests.harness.window.every_dialog import every_object
 from tests.harness.window.graph_actions import check_graphs
 from tests.harness.window.user_actions import cluster_of, select_object
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "todays-business"
 
 
-@pytest.mark.thorough
 def test_graphs_of_every_page_can_be_read_zoomed_and_copied(qtbot, app) -> None:
     app.window.resize(1900, 1000)  # A Summary only has its graphs in a large window.
     later_ns = app.bridge.time_ns + nanoseconds(20)

@@ -16,7 +16,7 @@ from tests.harness.window.page_checks import out_of_reach, overflows, plain_tabl
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 from tests.harness.window.user_actions import cluster_of, select_object
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 SAMPLE = "todays-business"
 SAMPLE_WITH_POOL = "hyperconverged"

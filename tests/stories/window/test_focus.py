@@ -15,6 +15,8 @@ from hvgui.gui.widgets.controls import discard, vbox
 from hvgui.gui.widgets.dialogs import SecondaryWindow
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 
 def _activate(qtbot, window):
     window.activateWindow()
@@ -78,7 +80,6 @@ def _assert_no_button_inherits_the_focus(qtbot, window):
             set_state(True)
 
 
-@pytest.mark.thorough
 def test_no_button_of_a_page_or_a_job_passes_the_focus_to_another(qtbot, furnished):
     app = furnished(sample("todays-business"))
     for kind in (Kind.CLUSTER, Kind.NODE, Kind.VOLUME):

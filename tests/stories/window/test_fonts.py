@@ -9,7 +9,7 @@ from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
-pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("each_font")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("each_font")]
 
 FOUR_DIALOGS = ("vm.live-migrate-ask", "vm.add-disk", "file.import-vm", "vm.memory")
 TITLE_BAR_PIXELS = 30

@@ -15,6 +15,8 @@ from tests.harness.inventories.imperfect_inventories import write_readings
 from tests.harness.window.screens import LAPTOP_AT_150, assert_on_screen, use_screen
 from tests.harness.window.window_tour import Tour
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def _in_lockstep() -> None:
@@ -31,7 +33,6 @@ def empty_app(qtbot: QtBot, styled_application: QApplication) -> Iterator[Applic
     app.deleteLater()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("seed", "share"), [(11, 0), (0, 1)])
 def test_every_tab_dialog_and_story_works(
     empty_app: Application, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int, share: int

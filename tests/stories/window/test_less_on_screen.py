@@ -27,6 +27,8 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from tests.harness.window.newcomer import Newcomer
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def app(furnished):
@@ -35,7 +37,6 @@ def app(furnished):
     return furnished(replace(record, vms=(replace(first, notes="None"), *others)))
 
 
-@pytest.mark.extended
 def test_made_up_lab_has_no_empty_rows_and_no_readings(app):
     context = app.window.context
     rows = [row for _, section in properties(context.required_view, vm_ref(0)) for row in section]
@@ -54,7 +55,6 @@ def test_processors_have_the_color_of_their_load(qtbot, styled_application):
         assert hardware.processors.shown.shade == shade
 
 
-@pytest.mark.extended
 def test_blackout_stays_until_an_input_changes(qtbot, app):
     user = Newcomer(qtbot, app)
     user.right_clicks("FS01", "Live migrate...")
@@ -79,7 +79,6 @@ def test_blackout_stays_until_an_input_changes(qtbot, app):
     user.until(lambda: dialog.answer.brief.figures_text.endswith(f" {fresh} blackout"))
 
 
-@pytest.mark.thorough
 def test_save_as_suggests_a_name_and_has_arrows_of_the_theme(app):
     app.window.services.save_as_dialog()
     dialog = app.window.findChild(QFileDialog)
@@ -88,14 +87,12 @@ def test_save_as_suggests_a_name_and_has_arrows_of_the_theme(app):
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_errors_of_earlier_files_go_when_a_lab_opens(app):
     app.window.show_message("Can't open broken.json.", Rating.BAD)
     app.show_opened(Opened(Session.new(sample("article-lab"), name="Next")))
     assert "broken" not in app.window.notice.text
 
 
-@pytest.mark.thorough
 def test_iso_file_of_this_computer_can_be_browsed_for(qtbot, app, monkeypatch):
     monkeypatch.setattr(Bridge, "is_this_computer", True)
     app.window.services.run_command("vm.settings", "dvd", (vm_ref(0),))

@@ -17,7 +17,7 @@ from hvgui.shipped import shipped_file
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.user_actions import cluster_of, label_text, select_object
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 ALL_LISTS = {kind.id for page in PAGES.values() for kind, _ in (*page.tables, *page.own_tables)}
 
 
@@ -70,7 +70,6 @@ def test_default_columns_of_every_list_fit_a_laptop(qtbot, furnished):
     assert _check_lists(qtbot, furnished(sample("hyperconverged"))) == ALL_LISTS
 
 
-@pytest.mark.release
 def test_lists_of_an_import_fit_with_their_marks(qtbot, furnished):
     record = import_inventory(shipped_file("samples/inherited-bad-night.json")).record
     assert {"vms", "nodes", "volumes"} <= _check_lists(qtbot, furnished(record))

@@ -17,10 +17,11 @@ from hvgui.requests.vms.memory_and_processors import processors_of
 from hvgui.requests.vms.restart_steps import Restart
 from tests.stories.following.test_carrying_out import Administrator
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "small-business"
 
 
-@pytest.mark.thorough
 def test_migration_ends_and_is_in_the_graphs_while_the_window_rests(app, qtbot):
     bridge = app.bridge
     ticks = bridge.findChild(QTimer, "bridge tick")
@@ -44,7 +45,6 @@ def test_unseen_frame_has_room_for_all_its_samples():
     assert UNSEEN_TICK_MS / 1000 / SAMPLE_SECONDS <= SAMPLES_A_FRAME
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("is_crash", "told"), [(True, "dropped out"), (False, "answer")], ids=["outage", "finding"])
 def test_followed_cluster_is_recorded_and_its_trouble_is_notified(qtbot, follow, is_crash, told):
     followed = follow(Lab.new(nodes=3, vms=6).world.cluster.record())
@@ -69,7 +69,6 @@ def test_followed_cluster_is_recorded_and_its_trouble_is_notified(qtbot, follow,
     assert followed.bridge.time_ns == present_ns
 
 
-@pytest.mark.thorough
 def test_sequence_of_real_steps_is_carried_on(qtbot, follow):
     admin = Administrator(qtbot, follow, practice_record(), None, is_practice=True)
     admin.allow()

@@ -38,6 +38,8 @@ from tests.harness.window.drawn_text import HARM, drawn_text, garbled_names, hin
 from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.user_actions import cluster_of, select_object, trigger
 
+pytestmark = pytest.mark.slow
+
 _BRANCH = f"{HARM}branch"
 _LEFT_OUT = {
     *("file.quit", "file.close", "file.start-over", "help.tour", "view.larger-text"),
@@ -112,7 +114,6 @@ def _menus(menu: QMenu) -> Iterator[QMenu]:
             yield from _menus(submenu)
 
 
-@pytest.mark.thorough
 def test_views_and_menus_show_names_as_they_are_written(app: Application) -> None:
     window = app.window
     window.resize(1500, 900)
@@ -174,7 +175,6 @@ def _pages(window: QWidget) -> Iterator[None]:
         yield
 
 
-@pytest.mark.thorough
 def test_dialogs_show_names_whole_and_as_written_and_no_field_raises_on_half_typed_text(app: Application) -> None:
     """One story for both, because opening all dialogs is what takes the time. An exception in a slot fails it."""
     left = [one for one in COMMANDS if one.id not in _LEFT_OUT and one.choices is None]

@@ -38,7 +38,7 @@ from tests.harness.window.every_text import in_dialogs, in_menus, on_page, rows_
 from tests.harness.window.lockstep import LockstepBot
 from tests.harness.window.user_actions import visible_widget
 
-pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forecasts_in_this_process")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 Furnish = Callable[[ClusterRecord], Application]
 Follow = Callable[..., FollowedWindow]

@@ -33,6 +33,8 @@ from tests.harness.engine.site_labs import NORTH, stored, two_sites
 from tests.harness.window.card_actions import drag_over, drop_on, outlines_of, point_of, tiles_of
 from tests.harness.window.user_actions import cluster_of, reveal, run_command, send_job, visible_widget
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -76,7 +78,6 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
     return Story(qtbot, furnished)
 
 
-@pytest.mark.extended
 def test_a_dragged_tile_migrates_its_vm_and_moves_its_storage(story: Story) -> None:
     cards, vm = story.cards, (VmId(0),)
     assert [group.title for group in cards.placed.picture.groups] == ["Site North", "Site South"]
@@ -118,7 +119,6 @@ def test_a_dragged_tile_migrates_its_vm_and_moves_its_storage(story: Story) -> N
     assert len(drawing.lines[0][0])
 
 
-@pytest.mark.thorough
 def test_the_vms_of_a_draining_node_land_on_their_outlines(story: Story) -> None:
     story.session.submit(DrainNode(NodeId(0)))
     story.until(lambda: story.cards.lab.landings.keys() == {0, 1, 2})
@@ -138,7 +138,6 @@ def test_the_vms_of_a_draining_node_land_on_their_outlines(story: Story) -> None
     assert story.cards.placed.cards[0].card.state == "Drained"
 
 
-@pytest.mark.thorough
 def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Story) -> None:
     cards, graphs, before, bridge = story.cards, story.tab.graphs, story.owners(), story.app.bridge
     assert bridge is not None
@@ -174,7 +173,6 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     assert graphs.totals.series(Total.STORAGE, 0.0)[0][-1] > isolated_ns / 1e9
 
 
-@pytest.mark.thorough
 def test_dragged_tile_opens_its_migration_while_it_moves(story: Story) -> None:
     cards, vm = story.cards, (VmId(0),)
     assert drag_over(cards, vm, node_ref(2))
@@ -188,7 +186,6 @@ def test_dragged_tile_opens_its_migration_while_it_moves(story: Story) -> None:
     assert visible_widget(story.app, MigrateDialog) is dialog
 
 
-@pytest.mark.thorough
 def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> None:
     cards, bridge, panes, past = story.cards, story.app.bridge, story.app.window.panes, story.app.window.context.past
     assert bridge is not None
@@ -221,7 +218,6 @@ def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> No
     assert order() == last
 
 
-@pytest.mark.thorough
 def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: pytest.MonkeyPatch) -> None:
     turns: list[float | None] = []
     turn = EngineLoop.turn
@@ -251,7 +247,6 @@ def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: py
     story.run_until(lambda: not cluster_of(story.app).tasks)
 
 
-@pytest.mark.extended
 def test_leaving_the_overview_does_not_lay_out_its_cards_again(story: Story) -> None:
     """With thousands of tiles, that would hold up the click."""
     placed = story.cards.placed

@@ -10,6 +10,8 @@ import pytest
 
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 
+pytestmark = pytest.mark.slow
+
 SAYS_THAT_IT_IS_OPEN = "QTimer.singleShot(1500, lambda: print('open', flush=True))"
 ENDS_WHILE_IT_PAINTS = """
     class Dying(QWidget):
@@ -21,7 +23,6 @@ ENDS_WHILE_IT_PAINTS = """
 """
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows knows no such signals")
 @pytest.mark.parametrize(
     ("wish", "once_open"),

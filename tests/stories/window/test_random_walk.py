@@ -19,6 +19,8 @@ from hvgui.gui.tables.record_table import RecordTable
 from tests.harness.window.walked_labs import LABS
 from tests.harness.window.window_walk import Walk, last_actions
 
+pytestmark = pytest.mark.slow
+
 Expectation = Callable[..., AbstractContextManager[object]]
 _ACTIONS = 60
 _FREEZING_WALK = """
@@ -53,7 +55,6 @@ def empty_app(qtbot: QtBot, styled_application: QApplication) -> Iterator[Applic
     app.deleteLater()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(len(LABS)), ids=lambda seed: f"{seed}-{LABS[seed]}")
 def test_walk_raises_no_error_and_never_freezes(
     empty_app: Application, tmp_path: Path, capfd: pytest.CaptureFixture[str], seed: int
@@ -65,7 +66,6 @@ def test_walk_raises_no_error_and_never_freezes(
     assert {"command", "tab"} <= {kind for kind, _ in walk.seen}
 
 
-@pytest.mark.thorough
 def test_walk_notices_a_page_that_raises(
     empty_app: Application, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, expect_log: Expectation
 ) -> None:
@@ -79,9 +79,7 @@ def test_walk_notices_a_page_that_raises(
     assert "KeyError: 'planted'" in walk.faults[0]
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no timer for processor time")
-@pytest.mark.release
 def test_walk_finds_a_tab_that_freezes_for_a_flaw_of_the_import_and_says_where(tmp_path: Path) -> None:
     command = [sys.executable, "-c", _FREEZING_WALK, str(tmp_path)]
     ended = subprocess.run(command, capture_output=True, text=True, check=False)

@@ -9,6 +9,8 @@ from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.window.user_actions import is_accepted, run_command, select_object
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "small-business"
 
 
@@ -39,7 +41,6 @@ def _counted(monkeypatch, kind: type, name: str) -> list[None]:
     return calls
 
 
-@pytest.mark.thorough
 def test_drift_is_rated_rarely_and_a_change_at_once(app, qtbot, monkeypatch):
     dialog = _open_migrate(app, qtbot)
     ratings = _counted(monkeypatch, HostRatings, "each_target")
@@ -54,7 +55,6 @@ def test_drift_is_rated_rarely_and_a_change_at_once(app, qtbot, monkeypatch):
     dialog.close()
 
 
-@pytest.mark.thorough
 def test_minimized_dialog_draws_nothing_and_catches_up(app, qtbot, monkeypatch):
     dialog = _open_migrate(app, qtbot)
     dialog.showMinimized()

@@ -26,9 +26,9 @@ from tests.harness.window.screens import (
 )
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1366")
+
 @pytest.mark.parametrize("screen", [PROJECTOR, LAPTOP, PROJECTOR_AT_150, LAPTOP_AT_150], ids=lambda size: size.width())
 def test_window_and_large_dialogs_fit(
     furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch, screen: QSize

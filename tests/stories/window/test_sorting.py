@@ -8,8 +8,9 @@ from hvgui.gui.tables.table_view import TableView
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.user_actions import cluster_of, select_object
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_each_column_sorts_and_keeps_the_rows(furnished):
     app = furnished(sample("small-business"))
     one_of_each_kind = {ref.kind: ref for ref in reversed(every_object(cluster_of(app)))}

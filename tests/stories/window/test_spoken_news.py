@@ -10,6 +10,8 @@ from hvgui.gui.widgets import announcer
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.window.user_actions import is_accepted, run_command, select_object, wait_for_color
 
+pytestmark = pytest.mark.slow
+
 SAMPLE = "small-business"
 
 
@@ -25,14 +27,12 @@ def _vm(app):
     return next(vm for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")
 
 
-@pytest.mark.extended
 def test_notices_are_spoken_and_a_flood_is_summed_up(app, qtbot, spoken):
     for number in range(50):
         app.window.show_message(f"Notice {number}")
     qtbot.waitUntil(lambda: "Notice 0\nNotice 1\nNotice 2\nand 47 similar messages" in spoken)
 
 
-@pytest.mark.thorough
 def test_end_of_a_task_is_spoken(app, qtbot, spoken):
     select_object(app, Ref(Kind.EVENTS))
     target = next(node.id for node in app.bridge.cluster.nodes.values() if node.name == "HV03")
@@ -40,7 +40,6 @@ def test_end_of_a_task_is_spoken(app, qtbot, spoken):
     qtbot.waitUntil(lambda: any(text.startswith("SQL01: Live migration to HV03. Succeeded") for text in spoken))
 
 
-@pytest.mark.thorough
 def test_end_of_a_job_whose_dialog_was_closed_is_spoken(app, qtbot, spoken):
     select_object(app, vm_ref(_vm(app).id))
     run_command(app, "vm.live-migrate-ask")
@@ -57,7 +56,6 @@ def test_end_of_a_job_whose_dialog_was_closed_is_spoken(app, qtbot, spoken):
     qtbot.waitUntil(lambda: job.phase.is_over and any("SQL01" in text for text in spoken))
 
 
-@pytest.mark.thorough
 def test_entries_of_each_context_menu_can_be_spoken(app):
     select_object(app, vm_ref(_vm(app).id))
     for _ in range(2):

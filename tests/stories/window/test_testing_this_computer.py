@@ -25,7 +25,7 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.real_cluster.tested_host import served_host, shorten_course
 from tests.harness.window.user_actions import press_main, run_command, visible_widget
 
-pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forecasts_in_this_process")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 
 @pytest.fixture

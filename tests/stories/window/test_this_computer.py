@@ -26,7 +26,7 @@ from tests.harness.window.lockstep import LockstepBot
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import press_main, run_command, select_object, visible_widget
 
-pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forecasts_in_this_process")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 Follow = Callable[..., FollowedWindow]
 _NO_RIGHTS = {"Msvm_SummaryInformation": [], "Msvm_VirtualSystemManagementService": []}

@@ -6,6 +6,8 @@ from pytestqt.exceptions import TimeoutError as WaitedInVainError
 
 from tests.harness.window import patience
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def _impatient(monkeypatch):

@@ -36,7 +36,7 @@ from tests.harness.window.failure_dialog import simulate_failure
 from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
 from tests.harness.window.user_actions import main_button, reveal, trigger, visible_widget
 
-pytestmark = pytest.mark.usefixtures("first_sample")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("first_sample")]
 
 SAMPLE = "article-lab"
 """The sample that the `app` fixture opens."""
@@ -68,7 +68,6 @@ def _run_command(app: Application, command: str) -> None:
     trigger(app.window.registry.actions[command])
 
 
-@pytest.mark.extended
 def test_new_lab_starts_running_and_saved_lab_opens_paused(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     assert app.bridge is not None
     app.open(WhatToOpen(sample="small-business"))
@@ -82,7 +81,6 @@ def test_new_lab_starts_running_and_saved_lab_opens_paused(qtbot: QtBot, app: Ap
     assert app.bridge.time_ns > 0
 
 
-@pytest.mark.thorough
 def test_right_click_live_migrate_and_watch_it(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     panes = app.window.panes
@@ -111,7 +109,6 @@ def test_right_click_live_migrate_and_watch_it(qtbot: QtBot, app: Application) -
     assert any("started" in event.message for event in panes.events.model.events)
 
 
-@pytest.mark.thorough
 def test_a_vm_is_dropped_on_a_node_and_the_dialog_asks(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -133,7 +130,6 @@ def test_a_vm_is_dropped_on_a_node_and_the_dialog_asks(qtbot: QtBot, app: Applic
     dialogs[0].reject()
 
 
-@pytest.mark.thorough
 def test_space_bar_plays_and_pauses_except_while_typing(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -151,7 +147,6 @@ def test_space_bar_plays_and_pauses_except_while_typing(qtbot: QtBot, app: Appli
     assert not app.bridge.pace.playing
 
 
-@pytest.mark.thorough
 def test_palette_works_by_keyboard_alone(qtbot: QtBot, app: Application) -> None:
     assert app.window.panes is not None
     assert app.bridge is not None
@@ -171,7 +166,6 @@ def _state(app: Application, vm: VmId) -> VmState | None:
     return app.bridge.cluster.vms[vm].state if app.bridge is not None else None
 
 
-@pytest.mark.thorough
 def test_going_to_the_selected_object_while_ctrl_is_held_keeps_it_selected(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -181,7 +175,6 @@ def test_going_to_the_selected_object_while_ctrl_is_held_keeps_it_selected(qtbot
     assert panes.inventory.tree.refs() == (node_ref(0),)
 
 
-@pytest.mark.thorough
 def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
     assert app.window.panes is not None
     vm = _running(app)
@@ -195,7 +188,6 @@ def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: _state(app, vm) is VmState.OFF)
 
 
-@pytest.mark.thorough
 def test_cut_link_is_shown_in_the_tree_and_restored(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -209,7 +201,6 @@ def test_cut_link_is_shown_in_the_tree_and_restored(qtbot: QtBot, app: Applicati
     qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() != "Down")
 
 
-@pytest.mark.thorough
 def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -222,7 +213,6 @@ def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -
     qtbot.waitUntil(lambda: state() in ("Joining", "Up"))
 
 
-@pytest.mark.thorough
 def test_every_branch_and_tab_can_be_opened(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -236,7 +226,6 @@ def test_every_branch_and_tab_can_be_opened(qtbot: QtBot, app: Application) -> N
             QApplication.processEvents()
 
 
-@pytest.mark.thorough
 def test_the_window_fits_a_small_screen_and_names_stay_readable(qtbot: QtBot, app: Application) -> None:
     window = app.window
     assert window.panes is not None
@@ -254,7 +243,6 @@ def test_the_window_fits_a_small_screen_and_names_stay_readable(qtbot: QtBot, ap
     assert window.panes.inventory.tree.columnWidth(0) >= 220
 
 
-@pytest.mark.thorough
 def test_an_inventory_dropped_on_the_window_opens_on_health_which_leads_to_its_findings(
     qtbot: QtBot, app: Application, tmp_path: Path
 ) -> None:
@@ -291,7 +279,6 @@ def test_an_inventory_dropped_on_the_window_opens_on_health_which_leads_to_its_f
     dialog.reject()
 
 
-@pytest.mark.thorough
 def test_invalid_file_gives_an_error_and_keeps_the_lab_open(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     file = tmp_path / "broken.json"
     file.write_text("{", encoding="utf-8")
@@ -307,7 +294,6 @@ def test_invalid_file_gives_an_error_and_keeps_the_lab_open(qtbot: QtBot, app: A
     assert app.window.notice.text == ""
 
 
-@pytest.mark.thorough
 def test_a_lab_is_saved_under_a_name_and_opened_again(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     assert app.bridge is not None
     vm = _running(app)
@@ -327,7 +313,6 @@ def test_a_lab_is_saved_under_a_name_and_opened_again(qtbot: QtBot, app: Applica
     assert _state(app, vm) in (VmState.SAVING, VmState.SAVED)
 
 
-@pytest.mark.thorough
 def test_opening_can_be_cancelled(qtbot: QtBot, app: Application) -> None:
     before = app.bridge
     app.window.services.open_sample("r2-maximum")
@@ -339,7 +324,6 @@ def test_opening_can_be_cancelled(qtbot: QtBot, app: Application) -> None:
     assert app.window.panes.details.isVisible()
 
 
-@pytest.mark.thorough
 def test_light_dark_and_high_contrast(app: Application) -> None:
     assert app.window.panes is not None
     for name, colours in (("dark", DARK), ("contrast", CONTRAST), ("light", LIGHT)):
@@ -350,7 +334,6 @@ def test_light_dark_and_high_contrast(app: Application) -> None:
         assert picture.pixelColor(2, picture.height() // 2).lightness() < 128 or not colours.is_dark
 
 
-@pytest.mark.thorough
 def test_expanded_selected_and_hidden_items_are_remembered(qtbot: QtBot, qapp: QApplication, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
@@ -369,7 +352,6 @@ def test_expanded_selected_and_hidden_items_are_remembered(qtbot: QtBot, qapp: Q
     again.deleteLater()
 
 
-@pytest.mark.thorough
 def test_every_focusable_control_has_an_accessible_name(app: Application) -> None:
     """Every focusable control has an accessible name for screen readers."""
     kinds = (QAbstractButton, QLineEdit, QComboBox, QAbstractItemView)

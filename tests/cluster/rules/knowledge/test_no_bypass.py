@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 PACKAGE = Path(__file__).resolve().parents[4] / "hvgui"
 STORES = {
     "gaps": r"\.gaps\.gaps\b",
@@ -30,7 +32,6 @@ EXCEPTIONS = {
 """None of these decides on what is known."""
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("store", STORES)
 def test_nothing_else_reads_the_record(store: str) -> None:
     readers = set()

@@ -105,7 +105,7 @@ def test_clone_lacks_what_its_original_lacks(tmp_path: Path, generalised: bool) 
         assert [source.is_known for source in sources(lab, fact, "IDLE2", "WEB2")] == [False, True]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_state_of_a_pools_volume_settles_the_access_that_nobody_asked_for(tmp_path: Path) -> None:
     def of_volumes(inventory: Json) -> set[Source]:
         cluster = imported(inventory, tmp_path).world.cluster
@@ -177,7 +177,7 @@ def test_absent_setting_stays_with_its_vm_when_a_followed_cluster_is_renumbered(
     assert [(vm.id, vm.name) for vm in unread] == [(VmId(3), "BIG")]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["0.4/1-readings-and-health", "0.5/1-faults-as-read", "0.7/2-unread-facts-and-events"])
 def test_stored_lab_answers_every_question(name: str, tmp_path: Path) -> None:
     cluster = Lab.load(Path(shutil.copy(LABS / f"{name}.hvlab", tmp_path))).world.cluster

@@ -49,7 +49,7 @@ def test_days_at_a_rise_and_the_course_that_afterward_draws(rise: SpaceRise, day
         assert growth_course(cluster, place, [days]) == pytest.approx([ROOM_GIB * GIB])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_rise_turns_no_small_job_amber() -> None:
     def ratings(record: ClusterRecord) -> list[str]:
         lab = Lab._built(record)

@@ -95,7 +95,7 @@ def test_thin_volume_is_full_when_the_guests_of_another_have_filled_the_pool() -
     assert runway.days == pytest.approx(unallocated_bytes(cluster.pool) / GIB / (2 * GB_A_DAY), rel=0.01)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_checkpoint_fills_a_volume_when_the_engine_does() -> None:
     vm = '[[vm]]\nname = "SQL"\nnode = "A"\nmemory = "2 GB"\ndisk = "500 GB"\nload = { disk_iops = 2 }\n'
     lab = with_growing_disks(lab_of(nodes_of("AB", profile="2022") + vm), {}, free_gb=40)
@@ -141,7 +141,7 @@ def test_growth_that_dates_a_volume_counts_as_checked_and_is_on_its_card() -> No
     assert "Volume1: about 2 days" in str(card)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_list_of_volumes_job_health_and_capacity_agree() -> None:
     lab = filling_volume(free_gb=400)
     disks = [{"kind": "fixed", "name": "more", "size": "240 GB", "volume": "Volume1"}]

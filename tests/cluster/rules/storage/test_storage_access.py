@@ -153,7 +153,7 @@ STATES = st.sampled_from(list(NodeState))
 VOLUME_STATES = st.sampled_from(list(VolumeState))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(
     st.lists(STATES, min_size=3, max_size=3),
     st.lists(st.booleans(), min_size=3, max_size=3),
@@ -209,7 +209,7 @@ def disk_of(kind: str, gigabytes: int, place: int) -> VirtualDisk:
     return replace(plain, local_node=ONE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3), DISKS, st.booleans()), max_size=30))
 def test_index_always_matches_a_recount(steps: list[tuple[int, list[tuple[str, int]], bool]]) -> None:
     made = cluster()
@@ -252,7 +252,7 @@ RECORDS = (
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from(["put", "remove", "enable", "drain"]), st.integers(0, 3)), max_size=30))
 def test_mirror_follows_single_or_merged_changes(steps: list[tuple[str, int]]) -> None:
     made = cluster()
@@ -334,7 +334,7 @@ def test_inconsistencies_are_reported(wrong: Callable[[ClusterRecord], ClusterRe
 # What a guest wrote
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.integers(40 * MIB, 64 * TIB), st.sampled_from([*PartitionStyle, None]))
 def test_partitions_never_take_more_than_the_disk(size_bytes: int, style: PartitionStyle | None) -> None:
     empty = DiskContents(style)

@@ -261,7 +261,7 @@ DOINGS = st.lists(
 )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @given(DOINGS, st.sampled_from([R2, TODAY]), st.booleans())
 def test_space_is_accounted_for_and_mergeable_in_any_request_order(

@@ -2,6 +2,7 @@
 behaves the same.
 """
 
+import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
@@ -38,6 +39,8 @@ from tests.harness.engine.engine_world import Lab
 from tests.harness.engine.snapshot_labs import R2, TODAY, every_parent_is_there, held_bytes
 from tests.harness.engine.storage_labs import LUN1, OWN, SAN, VOLUME1, busy_guest, storage_record
 from tests.harness.long_form import short_or_long
+
+pytestmark = pytest.mark.slow
 
 VMS = st.sampled_from([VmId(0), VmId(0), VmId(1), VmId(2)])
 NODES = st.integers(0, 2).map(NodeId)

@@ -29,7 +29,7 @@ CURES = {
 }
 DENIALS = {"denied-without-id": (2, 0), "denied-winrm": (2, 0), "denied-shell": (1, 2)}
 """Other forms of denied access, each with the tries over WinRM that it takes to know, and the VMs that are read."""
-in_powershell = [pytest.mark.thorough, needs_powershell]
+in_powershell = [pytest.mark.slow, needs_powershell]
 EACH_BARRIER = pytest.mark.parametrize("barrier", [pytest.param(one, marks=in_powershell) for one in AccessBarrier])
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from tests.harness.inventories.collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
 
-pytestmark = [needs_powershell, pytest.mark.thorough]
+pytestmark = [needs_powershell, pytest.mark.slow]
 ONLY_FULL_NAMES = """
 $inner = @{ Wmi = ${function:Get-WmiObject}; Vms = ${function:Get-VM}; Nodes = ${function:Get-ClusterNode} }
 function Resolve-Name($Name) {
@@ -35,7 +35,6 @@ def collect(folder: Path, before: str, **environment: str) -> Any:
     return json.loads((folder / "office.json").read_bytes())
 
 
-@pytest.mark.release
 def test_commands_of_another_vendor_are_not_used(tmp_path: Path) -> None:
     module(tmp_path / "FailoverClusters", "Get-Cluster*")
     module(tmp_path / "Hyper-V", "Get-V*")
@@ -45,7 +44,6 @@ def test_commands_of_another_vendor_are_not_used(tmp_path: Path) -> None:
     assert [vm["Name"] for vm in inventory["vms"]] == ["WEB01", "OLD01"]
 
 
-@pytest.mark.release
 def test_entered_name_stays_the_address_and_nodes_get_their_domain(tmp_path: Path) -> None:
     inventory = collect(tmp_path, f". '{MOCKS}'; {ONLY_FULL_NAMES}")
     assert [(vm["ComputerName"], vm["Name"]) for vm in inventory["vms"]] == [("HV1", "WEB01"), ("HV2", "OLD01")]

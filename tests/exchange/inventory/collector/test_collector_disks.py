@@ -7,6 +7,8 @@ import pytest
 from hvgui.cluster.values.units import MIB
 from tests.harness.inventories.collector_runs import COLLECTOR, needs_powershell, run_with
 
+pytestmark = pytest.mark.slow
+
 _TRIAL = """
 $Megabyte = 1MB
 $Abandoned = @()
@@ -20,7 +22,6 @@ foreach ($second in 3, 0, $null) {
 
 
 @needs_powershell
-@pytest.mark.thorough
 def test_free_space_of_a_cluster_disk_is_that_of_its_partitions(tmp_path):
     function = re.search(r"(?ms)^function Get-DiskTables .*?^}", COLLECTOR.read_text(encoding="utf-8"))[0]
     script = tmp_path / "disks.ps1"

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from tests.harness.inventories.collector_runs import COLLECTOR, needs_powershell, run_with
 
-pytestmark = needs_powershell
+pytestmark = [pytest.mark.slow, needs_powershell]
 SCRIPT = COLLECTOR.read_text(encoding="ascii")
 FUNCTIONS = SCRIPT[SCRIPT.index("$Functions = {") : SCRIPT.index("\n. $Functions\n")]
 AWKWARD = ("\n", "\r", "\\", '"', "\0", "\x7f", "\x85", "\u2028", "\ufeff", "\u212a", "\U0001f600", "$&", "\\u0041")
@@ -26,8 +26,6 @@ def written(folder: Path, statements: str) -> Any:
     return json.loads(output.read_text(encoding="ascii"))
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_any_text_survives_as_a_field_in_a_list_and_as_a_name(tmp_path: Path) -> None:
     texts = [form.format(mark) for mark in AWKWARD for form in ("{}", "File server{}", "{}x")]
 
@@ -47,7 +45,6 @@ def test_any_text_survives_as_a_field_in_a_list_and_as_a_name(tmp_path: Path) ->
     assert written(tmp_path, statements) == [{"Notes": text, "Keys": [text], "Owner": text} for text in texts]
 
 
-@pytest.mark.thorough
 def test_every_kind_of_value_is_written_in_any_culture(tmp_path: Path) -> None:
     expected = {
         "$null": None,

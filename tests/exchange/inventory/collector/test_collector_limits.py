@@ -15,7 +15,7 @@ from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
 from tests.harness.inventories.collector_runs import COLLECTOR, MOCKS, needs_powershell, run
 from tests.harness.real_cluster.counted_cluster import CountedCluster
 
-pytestmark = [needs_powershell, pytest.mark.thorough]
+pytestmark = [needs_powershell, pytest.mark.slow]
 SCRIPT = COLLECTOR.read_text(encoding="ascii")
 LOGS = {
     "eee": "3 events, after 0 errors",
@@ -74,7 +74,6 @@ def broken(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
-@pytest.mark.release
 def test_log_that_breaks_is_listed_for_each_use_and_costs_no_other(broken: Path) -> None:
     inventory: Any = json.loads(broken.read_bytes())
     assert {problem["where"] for problem in inventory["problems"] if problem["message"] == "Veraltet."} == {
@@ -100,7 +99,6 @@ def test_parents_that_form_a_loop_are_not_taken_for_a_chain(broken: Path) -> Non
     assert "ParentPaths" not in json.dumps(inventory)
 
 
-@pytest.mark.release
 def test_roles_and_shares_that_hang_are_given_up_and_not_asked_again(tmp_path: Path) -> None:
     hang = "[System.Threading.Thread]::Sleep(600000)"
     changes = {

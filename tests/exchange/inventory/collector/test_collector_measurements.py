@@ -24,7 +24,7 @@ from tests.harness.inventories.collector_runs import (
 )
 from tests.harness.powershell.program import MODULES
 
-pytestmark = needs_powershell
+pytestmark = [pytest.mark.slow, needs_powershell]
 GERMAN = "[cultureinfo]::CurrentCulture = [cultureinfo]::CurrentUICulture = 'de-DE'"
 KESSEL, STAND, TWIN, OTHER_TWIN, KEYS = (f"b7e1c0de-0001-4000-8000-00000000000{number}" for number in range(1, 6))
 
@@ -52,7 +52,6 @@ def plant(collected: tuple[str, Any]) -> Any:
     return collected[1]
 
 
-@pytest.mark.thorough
 def test_every_measurement_has_a_row(plant: Any) -> None:
     assert without_a_row(plant) == set()
 
@@ -217,7 +216,6 @@ def test_no_name_survives_anonymizing_and_every_number_does(plant: Any, folder: 
     assert series(shared, "Volume.Size.Total", volume.rpartition("\\")[2], 86_400)
 
 
-@pytest.mark.thorough
 def test_each_part_fails_alone_and_a_hanging_node_is_given_up(tmp_path: Path) -> None:
     """With modules on the path, the nodes are queried in parallel sessions, which have time limits."""
     # No module can replace PowerShell's own commands in those sessions, so this copy calls them by other names.
@@ -275,8 +273,6 @@ def test_each_part_fails_alone_and_a_hanging_node_is_given_up(tmp_path: Path) ->
     assert (values(pressure)[:3], pressure["Peak"]) == ([75, 75, None], 75)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_missing_history_is_one_problem_unless_the_cluster_keeps_none(tmp_path: Path) -> None:
     cases = {
         ("PLANT_SAN", "yes"): [],
@@ -296,8 +292,6 @@ def test_missing_history_is_one_problem_unless_the_cluster_keeps_none(tmp_path: 
         assert (found.get("history", []), len(found["migrationEvents"])) == ([], 24)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_old_node_is_not_asked_for_what_it_never_had(tmp_path: Path) -> None:
     """HV2 of OFFICE runs 2008 R2. No node has counters, and this computer's time zone stands in for theirs."""
     failing = tmp_path / "failing.ps1"

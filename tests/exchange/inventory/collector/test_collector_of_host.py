@@ -14,7 +14,7 @@ from tests.harness.inventories.one_host import desktop, host_record, server
 from tests.harness.powershell.host_mocks import HOST_MOCKS, host_modules, host_variables, protocols_used
 
 Json = dict[str, Any]
-in_powershell = [pytest.mark.thorough, needs_powershell]
+in_powershell = [pytest.mark.slow, needs_powershell]
 QUICK = "-SampleSeconds 0 -WithoutHistory"
 NO_CLUSTER_READ = (3, 4)
 """The module is missing, or the cluster isn't found."""
@@ -98,14 +98,14 @@ def test_nothing_is_written_unless_it_is_a_host_and_its_vms_were_read(name: str,
     assert not (folder / name / "read.json").exists()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_no_sign_in_follows_a_refused_one(folder: Path) -> None:
     assert protocols_used(folder / "cluster-refused") == []
     assert protocols_used(folder / "refused") == ["RPC"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_every_part_for_following_has_the_fact(folder: Path) -> None:
     paths = [*sorted((folder / "own-full-name").glob("read.json.*")), folder / "one-vm" / "read.json"]

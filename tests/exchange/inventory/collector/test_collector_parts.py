@@ -12,11 +12,10 @@ from tests.harness.inventories.collected_inventories import without_a_row
 from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.real_cluster.counted_cluster import FIRST_VM, CountedCluster
 
-pytestmark = needs_powershell
+pytestmark = [pytest.mark.slow, needs_powershell]
 IN_PARTS = CollectorOptions(0, in_parts=True)
 
 
-@pytest.mark.thorough
 def test_one_vm_of_8000_takes_few_operations(tmp_path: Path) -> None:
     cluster = CountedCluster(tmp_path, 64, 8_000)
     with cluster.as_windows():
@@ -30,8 +29,6 @@ def test_one_vm_of_8000_takes_few_operations(tmp_path: Path) -> None:
     assert without_a_row(read) == set()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_roles_are_shared_among_sessions_and_nothing_is_asked_twice(tmp_path: Path) -> None:
     cluster, parts = CountedCluster(tmp_path, 2, 40), []
     with cluster.as_windows():
@@ -48,7 +45,6 @@ def test_roles_are_shared_among_sessions_and_nothing_is_asked_twice(tmp_path: Pa
     assert [name for name in max(sessions, key=len) if name in first_and_last] == first_and_last * 20
 
 
-@pytest.mark.thorough
 def test_node_that_hangs_holds_up_no_other_part(tmp_path: Path) -> None:
     parts = []
 

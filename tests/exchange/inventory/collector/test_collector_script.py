@@ -94,7 +94,7 @@ def test_collector_is_compatible_with_powershell_2(later: str) -> None:
     assert not re.search(later, CODE, re.IGNORECASE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["2016", "2025"])
 def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Features that older releases lack are queried only where they exist."""
@@ -125,7 +125,7 @@ def test_collector_writes_the_format_that_the_import_reads() -> None:
     }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_function_is_defined_and_used() -> None:
     of_tasks = " ".join(re.findall(r"New-Task \S+ '([\w-]+)'", SCRIPT))
     for function in re.findall(r"(?m)^ *function ([\w-]+)", CODE):
@@ -160,9 +160,8 @@ def collected(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, Path]:
     return ended.stdout, path
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None:
     lines = collected[0].splitlines()
     assert lines[:4] == [
@@ -175,7 +174,7 @@ def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None
     assert not {"samples", "history", "migrationEvents"} & set(json.loads(collected[1].read_bytes()))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_collector_reads_slots_numa_nodes_and_only_the_system_of_a_guest(collected: tuple[str, Path]) -> None:
     record = read_inventory(collected[1]).record
@@ -207,9 +206,8 @@ function Get-ClusterResource {
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_collector_reads_what_a_vm_needs_of_a_node_and_no_key(tmp_path: Path) -> None:
     path = tmp_path / "office.json"
     run(f". '{MOCKS}'; {WITH_TPM}; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}")
@@ -222,7 +220,7 @@ def test_collector_reads_what_a_vm_needs_of_a_node_and_no_key(tmp_path: Path) ->
     assert without_a_row(inventory) == set()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @needs_powershell
 def test_collector_explains_missing_permissions(collected: tuple[str, Path]) -> None:
     found: Any = json.loads(collected[1].read_text(encoding="utf-8"))
@@ -287,7 +285,7 @@ def test_each_share_is_read_once_and_one_that_refuses_stays_unread(collected: tu
     assert (problem["where"], problem["errorId"]) == ("share \\\\secret\\vms", "0x80070005")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_space_of_drives_and_shares_reaches_the_lab_also_without_names(collected: tuple[str, Path]) -> None:
     for content in (collected[1].read_bytes(), anonymize_inventory(collected[1])[0]):
@@ -328,9 +326,8 @@ def test_output_describes_the_cluster(collected: tuple[str, Path]) -> None:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broken_vm(tmp_path: Path) -> None:
     path = tmp_path / "more.json"
     ended = run(f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0", OFFICE_MORE="yes")
@@ -370,9 +367,8 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
     assert (found.record.switches[0].team, found.record.links[0].adapter) == (("Port 1", "Port 2"), "LAN")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
     path = tmp_path / "pool.json"
     ended = run(f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}", OFFICE_POOL="yes")
@@ -391,9 +387,8 @@ def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
     assert ("StorageEnclosure.FanError", "A fan has failed.") in [(one.part, one.state) for one in record.gaps.faults]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "recent.json"
     command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory"
@@ -410,7 +405,7 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
     assert web.reported.silent_services == (IntegrationService.BACKUP,)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_boot_orders_are_collected_without_the_paths_of_loaders(tmp_path: Path) -> None:
     path = tmp_path / "boot.json"
@@ -423,7 +418,7 @@ def test_boot_orders_are_collected_without_the_paths_of_loaders(tmp_path: Path) 
     assert "secret.efi" not in text
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 @pytest.mark.parametrize(
     ("answer", "state"),
@@ -441,9 +436,8 @@ def test_followed_cluster_is_asked_for_its_update_run(tmp_path: Path, answer: st
     assert read_inventory(path).record.gaps.update_run is state
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_dormant_faults_of_a_node_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "neglected.json"
     command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0"
@@ -473,9 +467,8 @@ def test_dormant_faults_of_a_node_are_collected(tmp_path: Path) -> None:
     }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_switch_omits_the_messages_of_events(tmp_path: Path) -> None:
     path = tmp_path / "without.json"
     command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutMessages"
@@ -484,9 +477,8 @@ def test_switch_omits_the_messages_of_events(tmp_path: Path) -> None:
     assert [(event["Id"], "Message" in event) for event in events] == [(1135, False)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> None:
     """With real modules on the path, each node is queried in a separate session."""
     module(tmp_path / "FailoverClusters", "Get-Cluster*")
@@ -506,7 +498,7 @@ def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> N
     assert "DismountedDevices" not in found["hosts"][0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 @pytest.mark.parametrize(
     ("cluster", "code", "sentence"),
@@ -524,9 +516,8 @@ def test_collector_exits_with_a_clear_error_without_access(
     assert not (tmp_path / "nothing.json").exists()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_constrained_language_is_named_here_and_on_a_node(tmp_path: Path) -> None:
     refuses = "if ($ScriptBlock -match 'LanguageMode') { 'ConstrainedLanguage' } else { throw 'Nur Kerntypen.' }"
     ended = run(
@@ -542,9 +533,8 @@ def test_constrained_language_is_named_here_and_on_a_node(tmp_path: Path) -> Non
     assert problems["HV1: event log"]["remedy"].startswith("Have the policy of HV1 allow the collector")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
-@pytest.mark.release
 def test_properties_of_2022_are_not_asked_of_2019(tmp_path: Path) -> None:
     path = tmp_path / "older.json"
     newer_tools = (

@@ -149,7 +149,7 @@ def test_a_host_that_denies_its_administrator_is_told_of_the_filter_in_a_workgro
     assert "UAC" not in str(script_error("localhost", 5, "", ""))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not POWERSHELL, reason=WHY_NOT)
 def test_the_command_runs_in_constrained_language_and_keeps_a_path_as_text() -> None:
     path = "C:\\O'Neil\u2019s $(exit 3); [1]\\a.ps1"

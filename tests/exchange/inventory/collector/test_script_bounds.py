@@ -113,23 +113,23 @@ def unbounded_in(script: str) -> list[str]:
     return loops + [command.text[:80] for command in commands_of(script) if not is_bounded(command)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(SCRIPTS))
 def test_every_loop_and_remote_call_has_a_bound(name: str) -> None:
     assert unbounded_in(SCRIPTS[name]) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_listed_loop_exists() -> None:
     assert {loop for script in SCRIPTS.values() for loop in open_loops(script)} == set(LOOPS)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_collector_asks_nodes_in_tasks() -> None:
     assert asking_without_a_task(SCRIPTS[COLLECTOR.stem]) == set(WITHOUT_A_TASK)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_copy_of_read_events_is_the_same() -> None:
     """What runs on a node must bring its own."""
     functions = (statement for script in SCRIPTS.values() for statement in statements_of(script))

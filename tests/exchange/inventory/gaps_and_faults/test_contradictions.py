@@ -42,7 +42,7 @@ def calls_of(*methods: str) -> Iterator[tuple[tuple[str, int], ast.Call]]:
                 yield (path.name, node.lineno), node
 
 
-@pytest.mark.quick_cases("a newer format")
+@pytest.mark.slow(but=["a newer format"])
 @pytest.mark.parametrize("name", DOUBTS)
 def test_doubt_is_a_gap_of_its_topic(name: str) -> None:
     topic, change = DOUBTS[name]
@@ -50,7 +50,7 @@ def test_doubt_is_a_gap_of_its_topic(name: str) -> None:
     assert topic in [gap.topic for gap in gaps if gap.cause is not GapCause.NOT_ASKED]
 
 
-@pytest.mark.quick_cases("witness-failed")
+@pytest.mark.slow(but=["witness-failed"])
 @pytest.mark.parametrize("kind", FAULTS)
 def test_fault_has_its_own_finding(kind: str) -> None:
     kinds = kinds_of(read(FAULTS[kind], has_pool=True))
@@ -77,7 +77,7 @@ def doubts_lost_by_anonymizing(inventory: Json, path: Path) -> set[object]:
     return before - doubts_in(content)
 
 
-@pytest.mark.quick_cases("a space after a switch's name")
+@pytest.mark.slow(but=["a space after a switch's name"])
 @pytest.mark.parametrize("name", [*DOUBTS, *FAULTS])
 def test_anonymizing_keeps_each_doubt_and_fault(name: str, tmp_path: Path) -> None:
     inventory = complete(has_pool=name in FAULTS)
@@ -96,7 +96,7 @@ def places_in(value: object) -> Iterator[tuple[Json, str]]:
             yield from places_in(value[key])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("tenth", range(10))
 def test_anonymizing_keeps_the_doubt_about_any_unreadable_value(tenth: int, tmp_path: Path) -> None:
     inventory = complete(has_pool=True)
@@ -110,7 +110,7 @@ def test_anonymizing_keeps_the_doubt_about_any_unreadable_value(tenth: int, tmp_
     assert lost == {}
 
 
-@pytest.mark.quick_cases("no format")
+@pytest.mark.slow(but=["no format"])
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_contradiction_is_no_warning(name: str) -> None:
     imported, sound = read(HARMLESS[name]), read(both())
@@ -125,14 +125,14 @@ def test_harmless_contradiction_is_no_warning(name: str) -> None:
     assert [(finding.kind, finding.severity.rating.is_trouble) for finding in further] == expected
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_import_has_no_warning_without_a_decision() -> None:
     undecided = [place for place, _ in calls_of("doubt", "loss")]
     undecided += [place for place, call in calls_of("assumed") if len(call.args) + len(call.keywords) > 2]
     assert undecided == [], "Decide what it is: see hvgui/exchange/findings.py."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_fault_and_doubt_of_the_import_has_a_case(monkeypatch: pytest.MonkeyPatch) -> None:
     reached = set()
 
@@ -155,7 +155,7 @@ def test_every_fault_and_doubt_of_the_import_has_a_case(monkeypatch: pytest.Monk
     assert {place for place, _ in calls_of("fault", "unsure")} == reached, "Add a case to contradictions.py."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_share_inside_is_recognized_by_a_guests_address_or_the_clusters_name() -> None:
     has_address = setting("vms.1.NetworkAdapters.0", IPAddresses=["10.9.8.7"])
     for server, is_inside in (("10.9.8.7", True), ("10.9.8.70", False)):
@@ -167,7 +167,7 @@ def test_share_inside_is_recognized_by_a_guests_address_or_the_clusters_name() -
     assert "share-inside" in kinds_of(read(setting("vms.0", ConfigurationLocation=own_share)))
 
 
-@pytest.mark.quick_cases("fs01")
+@pytest.mark.slow(but=["fs01"])
 @pytest.mark.parametrize("server", ["fs01", "FS01.werk.example", "FS01.elsewhere.example", "FS010"])
 def test_share_of_a_clustered_file_server_is_inside(server: str) -> None:
     def add_role(inventory) -> None:
@@ -183,7 +183,7 @@ def test_share_of_a_clustered_file_server_is_inside(server: str) -> None:
         assert new_kinds == set()
 
 
-@pytest.mark.quick_cases("hv1.werk.example")
+@pytest.mark.slow(but=["hv1.werk.example"])
 @pytest.mark.parametrize("server", ["hv1.werk.example", "?\\UNC\\HV1", "10.9.8.7", "localhost", "werk.example"])
 def test_misplaced_witness_is_still_found_after_anonymizing(server: str, tmp_path: Path) -> None:
     inventory = complete()

@@ -271,7 +271,7 @@ def test_table_has_every_input() -> None:
     assert {row.what for row in DEFAULTS if isinstance(row.what, Input)} == set(Input) - set(ONLY_IN_FORECASTS)
 
 
-@pytest.mark.quick_cases("Input.NODE_MEMORY-*")
+@pytest.mark.slow(but=["Input.NODE_MEMORY-*"])
 @pytest.mark.parametrize("row", DEFAULTS, ids=lambda row: f"{row.what}-{row.effect.name}-{row.code}")
 def test_default_decides_what_the_table_says(row: Default, tmp_path: Path) -> None:
     read = cluster_of(tmp_path)
@@ -328,7 +328,7 @@ def _paths(value: Any, above: str = "") -> Iterator[str]:
             yield from _paths(inner, f"{above}{name}.")
 
 
-@pytest.mark.quick_cases("hosts.VMHost", "vms.MemoryDemand")
+@pytest.mark.slow(but=["hosts.VMHost", "vms.MemoryDemand"])
 @pytest.mark.parametrize("path", sorted(set(_paths(full_inventory())) - {"format", "version", *IDENTITIES}))
 def test_missing_property_neither_refuses_nor_passes(path: str, tmp_path: Path) -> None:
     cluster = cluster_of(tmp_path, without(path))
@@ -370,7 +370,7 @@ def test_lab_carries_out_what_a_default_stood_against(row: Default, tmp_path: Pa
     assert origin_of(cluster, Input.RELEASE, cluster.profile) != ENTERED
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_runbook_checks_on_the_cluster_what_the_lab_had_to_assume(tmp_path: Path) -> None:
     inventory = full_inventory()
     NO_NODE_MEMORY(inventory)
@@ -434,7 +434,7 @@ def test_vm_that_the_lab_has_shut_down_is_known_to_be_off(tmp_path: Path) -> Non
     assert [problem.code for problem in blockers(LiveMigrate(WEB, YEW).check(lab.world.cluster))] == ["not-running"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_volume_of_unknown_size_takes_a_large_disk_and_stays_unknown(tmp_path: Path) -> None:
     inventory = full_inventory()
     NO_VOLUME_SIZE(inventory)

@@ -105,7 +105,7 @@ def test_sound_cluster_of_an_earlier_collector_has_no_doubts(release: str, tmp_p
     assert "the state of the witness" in [gap_phrase(cluster, gap) for gap in open_gaps(cluster)]
 
 
-@pytest.mark.quick_cases("Get-ClusterNode")
+@pytest.mark.slow(but=["Get-ClusterNode"])
 @pytest.mark.parametrize("cut", CUTS)
 def test_less_knowledge_leaves_the_right_question_unanswered(cut: str, tmp_path: Path) -> None:
     cluster = cluster_of(CUTS[cut], tmp_path)
@@ -173,7 +173,7 @@ ENTRIES: dict[str, Callable[[Cluster], list[Request]]] = {
 }
 
 
-@pytest.mark.quick_cases("without the quorum")
+@pytest.mark.slow(but=["without the quorum"])
 @pytest.mark.parametrize("cut", ENTRIES)
 def test_gap_closes_when_the_fact_is_entered_even_as_it_was_assumed(cut: str, tmp_path: Path) -> None:
     cluster_of(CUTS[cut] | {"history": []}, tmp_path)
@@ -223,7 +223,7 @@ def with_much_wrong() -> Json:
     return inventory
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("is_written", [False, True])
 def test_gaps_and_faults_survive_writing_and_anonymizing(is_written: bool, tmp_path: Path) -> None:
     cluster = cluster_of(with_much_wrong(), tmp_path)
@@ -248,7 +248,7 @@ def test_every_field_of_a_fault_survives_writing(tmp_path: Path) -> None:
     assert fault in open_faults(cluster_of(written, tmp_path))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_anonymizing_keeps_the_questions_of_every_failed_query(tmp_path: Path) -> None:
     places = [problem["where"] for cut in CUTS.values() for problem in cut["problems"][:1]]
     cluster = cluster_of(failing(*places), tmp_path)
@@ -293,7 +293,7 @@ def test_lab_with_a_damaged_reading_says_so() -> None:
     assert "is damaged" in open_gaps(cluster)[0].notes[0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_health_names_the_fact_and_only_notes_what_no_answer_depends_on(tmp_path: Path) -> None:
     cluster = cluster_of(failing("HV1: event log"), tmp_path)
     assert [(one.key, one.severity) for one in first_look(cluster).findings if one.kind == "not-read"] == [

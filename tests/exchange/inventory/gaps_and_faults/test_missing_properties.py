@@ -66,7 +66,7 @@ def test_complete_inventory_has_no_gap(tmp_path: Path) -> None:
     assert gaps_of(complete(), tmp_path) == []
 
 
-@pytest.mark.quick_cases("vms.Heartbeat", "hosts.Services.Started")
+@pytest.mark.slow(but=["vms.Heartbeat", "hosts.Services.Started"])
 @pytest.mark.parametrize("path", ASKED_OF_EACH)
 def test_absent_property_is_a_gap_of_its_object_alone(path: str, tmp_path: Path) -> None:
     inventory = complete()
@@ -108,7 +108,7 @@ def test_property_of_a_later_release_is_no_gap(tmp_path: Path) -> None:
     assert Topic.CHECKPOINT_TYPES not in [topic for topic, _, _ in gaps_of(inventory, tmp_path)]
 
 
-@pytest.mark.quick_cases("vms.Heartbeat-SomethingNew")
+@pytest.mark.slow(but=["vms.Heartbeat-SomethingNew"])
 @pytest.mark.parametrize("word", ["SomethingNew", 4_711])
 @pytest.mark.parametrize(
     "path",

@@ -45,8 +45,7 @@ def november(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFa
     return Lab.open(folder / "november.hvlab")
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("reopened")
+@pytest.mark.slow
 def test_full_volume_and_its_old_checkpoint_are_facts(november: Lab) -> None:
     assert titles(november, Aspect.SPACE) == ["CSV3 is 97 % full"]
     vm = november.vms["FILE01"]
@@ -56,7 +55,7 @@ def test_full_volume_and_its_old_checkpoint_are_facts(november: Lab) -> None:
     assert vm.disks[0].volume == november.volumes["CSV3"].id
 
 
-@pytest.mark.quick_cases("reopened")
+@pytest.mark.slow(but=["reopened"])
 def test_vms_that_cannot_move_are_facts(november: Lab) -> None:
     for vm, why in (("APP07", "sql2019.iso"), ("LIC01", "clustered"), ("ERPSQL01", "memory")):
         for node in november.nodes.where(lambda node, vm=vm: node != november.vms[vm].node):  # type: ignore[misc]
@@ -64,7 +63,7 @@ def test_vms_that_cannot_move_are_facts(november: Lab) -> None:
                 november.live_migrate(vm, node.name)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_missing_witness_missing_update_and_shared_node_are_facts(november: Lab) -> None:
     assert not model_of(november.world.cluster).has_witness
     assert [node.name for node in november.nodes if "KB5046615" not in node.installation.updates] == ["HV03"]
@@ -83,19 +82,19 @@ def test_drive_keeps_its_warning_until_it_is_replaced(november: Lab) -> None:
     assert (titles(lab, Aspect.POOL_DRIVES), lab.pool.is_repairing) == ([], True)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_validation_names_the_drive_and_the_missing_update(november: Lab) -> None:
     report = str([finding for test in november.validate().results for finding in test.findings])
     assert "Drive 4 of HV02 reports Predictive Failure." in report
     assert "KB5046615" in report
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_retired_drive_is_stated_although_all_volumes_are_healthy() -> None:
     assert titles(Lab.inventory(INVENTORIES / "december.json"), Aspect.POOL_DRIVES) == ["Drive 4 of HV02 has failed"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_other_troubles_stay_too(tmp_path: Path) -> None:
     def troubled(sections: Any) -> None:
         sections["networks"][1]["State"] = "Partitioned"

@@ -131,7 +131,7 @@ def test_excerpts_are_only_joined_without_a_hole_and_with_one_clock() -> None:
         assert joined_excerpts([apart, EXCERPT]) == (EXCERPT, replace(apart, events=()))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_kept_flood_is_limited_without_losing_the_rare_event() -> None:
     flood = [replace(LOST, number=1069, time_ms=6_000 + row) for row in range(MAX_EVENTS_OF_A_NUMBER + 1)]
     limited = without_floods(LogExcerpt("HV01", WindowsLog.SYSTEM, 0, 999_000, (LOST, *flood)))
@@ -200,7 +200,7 @@ def test_anonymized_events_still_find_their_vms_and_accuse_no_other_node(tmp_pat
     assert_same_story_when_anonymized(inventory, tmp_path / "office.json")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(24))
 def test_anonymized_night_is_told_as_the_original(seed: int, tmp_path: Path) -> None:
     night = SeededNight(seed).run()

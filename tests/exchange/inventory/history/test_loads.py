@@ -84,7 +84,7 @@ def test_cpu_usage_that_exceeds_the_host_is_a_share_of_each_vm(tmp_path) -> None
     assert findings_with(result, "adds up to 200 % of the host")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_written_inventory_has_the_meaning_of_windows_and_keeps_loads_and_reserves(tmp_path) -> None:
     before = sample("todays-business")
     written = inventory_of(before)
@@ -145,7 +145,7 @@ def test_san_is_fast_enough_for_the_measured_traffic(tmp_path) -> None:
 # The history
 
 
-@pytest.mark.quick_cases("0-94")
+@pytest.mark.slow(but=["0-94"])
 @pytest.mark.parametrize(
     ("offset_minutes", "hour"), [(0, SATURDAY_22), (120, SATURDAY_22 + 2), (-600, SATURDAY_22 + 14)]
 )

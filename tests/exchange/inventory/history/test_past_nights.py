@@ -192,7 +192,7 @@ def test_anonymized_night_is_the_same_without_its_names(tmp_path: Path) -> None:
     assert (shared.began, [turn.steps for turn in shared.turns]) == (night.began, [turn.steps for turn in night.turns])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_any_mix_of_events_gives_orderly_nights_or_none(tmp_path: Path) -> None:
     kinds = [(KERNEL, 12), (KERNEL, 13), (UPDATES, 43), (UPDATES, 19), (CLUSTER, 1641)]
     kinds += [(CAU, number) for number in range(1007, 1012)]

@@ -113,7 +113,7 @@ def test_each_unsupported_rule_gives_one_finding(tmp_path: Path) -> None:
         assert sum(sentence in one for one in told) == 1, (sentence, told)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_rules_of_the_lab_only_stay_if_the_new_reading_has_not_listed_any(tmp_path: Path) -> None:
     # Numbered VMs on one node would be a finding, and a rule for them its fix.
     lab = replace(record(), vms=tuple(replace(vm, name="ABC"[vm.id]) for vm in record().vms))

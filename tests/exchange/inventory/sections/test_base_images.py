@@ -88,7 +88,7 @@ def test_missing_parent_is_no_file(tmp_path: Path) -> None:
     assert not read(content, tmp_path).detached_disks
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_images_are_written_back(tmp_path: Path) -> None:
     lab = lab_on_images(tmp_path)
     lab.ask("take-snapshot", vm="WIKI", name="before")

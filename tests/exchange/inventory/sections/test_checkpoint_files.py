@@ -41,7 +41,7 @@ def chains_of(vm):
     return {path: (file.parent, file.file_bytes) for path, file in files(vm.snapshots, vm.disks).items()}
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(10))
 def test_reading_has_the_files_of_the_lab_and_checkpoints_keep_their_numbers(seed):
     chance = random.Random(seed)

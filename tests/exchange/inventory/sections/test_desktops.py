@@ -69,7 +69,7 @@ def test_free_memory_of_a_desktop_is_unknown_until_it_is_measured() -> None:
     assert codes_of_start(host_record(server() | {"samples": []})) == []
 
 
-@pytest.mark.quick_cases("Off-*")
+@pytest.mark.slow(but=["Off-*"])
 @pytest.mark.parametrize(
     ("state", "is_automatic", "grown_gib", "is_finding"),
     [("Running", True, 2, False), ("Running", False, 2, True), ("Running", True, 110, True), ("Off", True, 2, True)],
@@ -131,7 +131,7 @@ def test_vm_without_its_switch_is_found_if_the_host_has_none_left(
     assert any("Default Switch" in problem.message for problem in start.check(cluster)) is is_found
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copy_on_a_host_is_not_said_to_join_a_cluster(tmp_path: Path) -> None:
     lab = Lab.inventory(host_file(tmp_path))
     lab.ask("clone-vm", vm="TEST1", name="COPY")

@@ -50,7 +50,7 @@ def test_earlier_inventory_gives_the_free_space_of_the_system_drive_and_no_size(
     assert drives == (NodeDrive(NODE, "C:\\", free_bytes=60 * GIB),)
 
 
-@pytest.mark.quick_cases("drive-None", "share-5368709120")
+@pytest.mark.slow(but=["drive-None", "share-5368709120"])
 @pytest.mark.parametrize("free_bytes", [5 * GIB, None])
 @pytest.mark.parametrize("place", FOLDERS)
 def test_written_inventory_has_the_same_space(place: str, free_bytes: int | None, tmp_path: Path) -> None:
@@ -68,7 +68,7 @@ def test_drives_and_unused_shares_are_no_volumes(tmp_path: Path) -> None:
     assert [volume.name for volume in lab_from(content, tmp_path).volumes] == ["Volume1"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_full_drive_without_vms_is_no_finding(tmp_path: Path) -> None:
     content = inventory_with("volume", 500 * GIB)
     content["hosts"][0]["Drives"].append({"Path": "R:\\", "Size": GIB, "FreeSpace": 0})

@@ -49,7 +49,7 @@ def _warnings(imported: ImportedInventory) -> list[str]:
     return [finding.sentence for finding in imported.findings if finding.severity is Level.WARNING]
 
 
-@pytest.mark.quick_cases("Node Majority")
+@pytest.mark.slow(but=["Node Majority"])
 @pytest.mark.parametrize("model", list(QuorumModel), ids=lambda one: one.value)
 def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumModel, tmp_path: Path) -> None:
     before = sample("small-business")
@@ -79,7 +79,7 @@ def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumMo
     assert after.vms[0].priority is Priority.HIGH
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_votes_follow_the_platform(tmp_path: Path) -> None:
     before = sample("small-business")
     nodes = (replace(before.nodes[0], has_vote=False), *before.nodes[1:])
@@ -108,7 +108,7 @@ def test_files_without_these_sections_still_read(tmp_path: Path) -> None:
     assert imported.record.heartbeat == HeartbeatSettings()
 
 
-@pytest.mark.quick_cases("quorum0-QuorumModel.NODE_MAJORITY-")
+@pytest.mark.slow(but=["quorum0-QuorumModel.NODE_MAJORITY-"])
 @pytest.mark.parametrize(
     ("quorum", "model", "said"),
     [
@@ -176,7 +176,7 @@ def test_invalid_values_are_reported_and_replaced_by_defaults(tmp_path: Path) ->
     assert imported.record.heartbeat == HeartbeatSettings()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_samples_have_what_real_clusters_have() -> None:
     controllers = [vm for vm in sample("small-business").vms if vm.name.startswith("DC")]
     assert [vm.anti_affinity for vm in controllers] == [("domain controllers",)] * 2

@@ -25,7 +25,7 @@ def lab(tmp_path: Path) -> Lab:
     return lab
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_it_can_be_copied_and_the_copy_migrates(lab: Lab) -> None:
     lab.ask("clone-vm", vm="RDS", name="RDS2")
     lab.run_until_idle()

@@ -52,7 +52,7 @@ def test_details_are_read(tmp_path: Path) -> None:
     assert details(cluster)[0] == ((NumaNode(128 * GIB, 40),) * 2, True, False)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_realistic_inventory_is_sound_and_in_the_collectors_format(tmp_path: Path) -> None:
     assert without_a_row(realistic_inventory()) == set()
     health = Lab.load(write_realistic_inventory(tmp_path)).health()
@@ -97,7 +97,7 @@ def test_older_inventory_does_not_know_them_even_after_it_was_written_again(tmp_
             assert not any(source_of(cluster, detail, vm).is_known for vm in cluster.vms.values())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_details_survive_writing_and_anonymizing(tmp_path: Path) -> None:
     content = realistic_inventory()
     vm_entry(content, "WEB").update(MemoryStatus="", MemoryDemand=0)

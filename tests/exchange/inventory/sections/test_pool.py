@@ -183,7 +183,7 @@ def test_share_and_witness_are_outside_the_pool(tmp_path: Path) -> None:
     assert imported(record, tmp_path).record.pool == record.pool
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_any_damage_gives_a_lab_that_runs(tmp_path: Path) -> None:
     record, chance = troubled(), random.Random(39)
     values: list[Any] = [None, "", "x", -1, 0, 1, 4, 2**59, 1e300, True, [], [[]], {}, {"Size": 3}, "Retired", "NODE3"]

@@ -68,7 +68,7 @@ def test_fact_survives_writing_and_anonymizing(tmp_path: Path) -> None:
         assert {gap.cause for gap in record.gaps.gaps} <= {GapCause.NOT_ASKED}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_fact_is_stored_in_a_lab_file(tmp_path: Path) -> None:
     Lab.inventory(host_file(tmp_path)).save(tmp_path / "host.hvlab")
     assert Lab.open(tmp_path / "host.hvlab").world.cluster.is_standalone

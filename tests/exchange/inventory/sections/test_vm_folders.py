@@ -28,7 +28,7 @@ def _written_and_read(lab: Lab, folder: Path) -> Lab:
     return Lab.load(folder / "again.json")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_configuration_on_another_volume_is_needed_there_with_the_memory_file(tmp_path: Path) -> None:
     lab = lab_on_images(tmp_path, _with_folders(ConfigurationLocation=_ON_IMAGES))
     for one in (lab, _written_and_read(lab, tmp_path)):
@@ -69,7 +69,7 @@ def _unread_warnings(lab: Lab) -> list[str]:
     return [problem.message for problem in problems if problem.code == "files-not-read"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [30 * GIB, str(30 * GIB), float(30 * GIB), "30 GB"])
 def test_size_of_a_hidden_disk_counts_however_it_is_written(size: object, tmp_path: Path) -> None:
     lab = lab_on_images(tmp_path, _on_left_file([size]))
@@ -90,7 +90,7 @@ def test_disk_on_a_left_file_only_moves_with_its_vm(tmp_path: Path) -> None:
     assert leaving_parts(lab.world.cluster, vm, vm.disks[0].volume, empties=True) == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_advice_to_merge_stops_above_the_base_image(tmp_path: Path) -> None:
     content = _on_left_file([30 * GIB, BASE_BYTES], (BASE,))
     own_name = vm_entry(content, "ERP")["HardDrives"][0]["ParentPath"].rpartition("\\")[2]

@@ -8,6 +8,8 @@ from tests.harness.powershell.mock_state import differences
 from tests.harness.request_cases.disk_cases import Grove, forget_hardware
 from tests.harness.runbooks.runbook_labs import rehearsed
 
+pytestmark = pytest.mark.slow
+
 VOLUME1 = "C:\\ClusterStorage\\Volume1"
 NEW_FILE = f"{VOLUME1}\\ERP\\data.vhdx"
 ERP = "$Real.vms.Where({ $_.Name -eq 'ERP' })[0]"
@@ -21,7 +23,6 @@ def begin(real, grove, request, **quirks):
     return rehearsal
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
@@ -49,7 +50,6 @@ def test_nothing_is_created_when_the_cluster_has_changed(change, reason, real, t
     assert reason in run.said
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("other_use", ["disk", "parent disk"])
 @pytest.mark.parametrize("own_use", ["disk", "parent disk"])
 def test_only_a_parent_is_used_twice(own_use, other_use, real, tmp_path):
@@ -71,7 +71,6 @@ def test_only_a_parent_is_used_twice(own_use, other_use, real, tmp_path):
         assert f"SPARE uses {file.path} as a {other_use}." in run.said
 
 
-@pytest.mark.thorough
 def test_disks_go_around_a_dvd_drive_that_was_not_read(real, tmp_path):
     grove = Grove(tmp_path, forget_hardware)
     request = grove.adding("ERP")
@@ -82,7 +81,6 @@ def test_disks_go_around_a_dvd_drive_that_was_not_read(real, tmp_path):
     assert real.do(f"{ERP}.drives.slot") == ["SCSI 0:0", "SCSI 0:3", "SCSI 0:4"]
 
 
-@pytest.mark.thorough
 def test_file_that_cannot_be_attached_is_deleted_and_the_next_try_works(real, tmp_path):
     grove = Grove(tmp_path)
     rehearsal = begin(real, grove, grove.adding("ERP"), fails="Add-VMHardDiskDrive")
@@ -92,7 +90,6 @@ def test_file_that_cannot_be_attached_is_deleted_and_the_next_try_works(real, tm
     assert real.run(From=1).code == 0
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("quirks", "left"),
     [
@@ -106,7 +103,6 @@ def test_what_a_failure_leaves_is_named(quirks, left, real, tmp_path):
     assert left in real.run().said.partition("Left behind: ")[2]
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("vm", "values"),
     [

@@ -55,7 +55,7 @@ def test_lab_warns_and_does_not_refuse(name: str) -> None:
     assert any(problem.code == "cuts-off-nodes" for problem in problems) == (name in _RISKY)
 
 
-@pytest.mark.quick_cases("delete")
+@pytest.mark.slow
 @pytest.mark.parametrize("name", _CASES)
 def test_script_changes_no_node_if_one_would_lose_its_address(name: str, real: MockCluster) -> None:
     run = _pasted(real, _CASES[name], "192.0.2.3")
@@ -63,7 +63,7 @@ def test_script_changes_no_node_if_one_would_lose_its_address(name: str, real: M
     assert ("can cut NODE3 off the network" in "".join(run.errors)) == (name in _RISKY)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_link_local_and_accepted_addresses_pass_and_unknown_ones_do_not(real: MockCluster) -> None:
     case = _RISKY["delete"]
     assert _pasted(real, case, "169.254.1.2").errors == []

@@ -36,7 +36,7 @@ def begin_with_child(real, record=None, edit=lambda step, _cluster: step):
     real.do(BUILDS_ON_IMAGE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("has_no_wmi", [False, True])
 def test_child_that_the_lab_lacks_stops_the_start_unless_it_is_ignored(real, has_no_wmi):
     begin_with_child(real)
@@ -47,7 +47,7 @@ def test_child_that_the_lab_lacks_stops_the_start_unless_it_is_ignored(real, has
     assert real.run(Ignore="TEST02", From=1).commands == ["Start-VM"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "trouble",
     [f"$Real.missingFiles = @('{CHILD}')", "$Real.nodes.NODE3.State = 'Down'", "$Real.quirks.noWinRM = 'NODE3'"],
@@ -59,7 +59,7 @@ def test_unreadable_vm_or_silent_node_does_not_stop_the_start(real, trouble):
     assert run.commands == ["Start-VM"], run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_confirmed_step_passes_the_child_that_it_has_named(real):
     record = record_of()
     on_image = replace(record.vms[OFF].disks[0], path=CHILD, kind=DiskKind.DIFFERENCING, parent=IMAGE)

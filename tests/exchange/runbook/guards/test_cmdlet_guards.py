@@ -108,7 +108,7 @@ def test_every_changing_cmdlet_in_the_source_has_a_guard_or_a_reason() -> None:
     assert _changing(_sources()) - _considered() == set(), "Register a guard for it, or give the reason here."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_step_has_the_guards_of_its_cmdlets_and_its_instructions_say_where_they_run() -> None:
     """This also finds the cmdlets whose names are put together."""
     for case in (*CASES, *MANUAL_CASES):

@@ -9,7 +9,7 @@ from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
 from tests.harness.inventories.one_host import desktop, host_record
 from tests.harness.runbooks.runbook_labs import ALONE_OFF, OFF, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 EXPAND = ExpandDisk(OFF, record_of().vms[OFF].disks[1].slot, 2 * GIB)
 ON_VOLUME = "C:\\ClusterStorage\\Volume1\\Old\\gone.vhdx"

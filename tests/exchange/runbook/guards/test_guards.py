@@ -91,7 +91,7 @@ def night() -> Rehearsed:
 # Lookups
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_checkpoint_without_a_name_is_found_by_later_steps(real: MockCluster) -> None:
     found = lab(TakeSnapshot(OFF), SetNotes(OFF, "new"), ApplySnapshot(OFF, 1, True), DeleteSnapshot(OFF, 2))
     assert start(real, found).code == 0
@@ -99,7 +99,7 @@ def test_checkpoint_without_a_name_is_found_by_later_steps(real: MockCluster) ->
     assert "-SnapshotName" in TakeSnapshot(OFF).statements(found.cluster)
 
 
-@pytest.mark.quick_cases("SetAdapter-str-str")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("request_", "first", "sentence"),
     [
@@ -123,7 +123,7 @@ def test_lookup_that_finds_none_or_several_changes_nothing(
     assert sentence in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_role_is_found_by_the_id_of_its_vm(real: MockCluster) -> None:
     swap = "$Real.vms[1].role.Name, $Real.vms[0].role.Name = $Real.vms[0].role.Name, 'Renamed'"
     assert start(real, lab(LiveMigrate(RUNS, NODE3)), swap).code == 0
@@ -132,7 +132,7 @@ def test_role_is_found_by_the_id_of_its_vm(real: MockCluster) -> None:
     assert (run.code, run.commands, "No role in this cluster has the VM" in run.said) == (1, [], True)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("other", ["", "D:\\setup.iso", "\\\\files\\iso\\tools.iso"])
 def test_eject_finds_its_drives_by_their_disc(other: str, real: MockCluster) -> None:
     found = lab(SetDvdDrive(RUNS), given=(SetDvdDrive(RUNS, "D:\\setup.iso"),))
@@ -184,7 +184,7 @@ def test_checkpoints_that_are_deleted_at_one_moment_are_merged_one_after_the_oth
     assert (run.code, differences(real.state(), found.after)) == (0, {}), run.said
 
 
-@pytest.mark.quick_cases("later1")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "later", [ExpandDisk(RUNS, (Controller.SCSI, 0, 0), 5 * GIB), LiveMigrate(RUNS, NODE2), DrainNode(NODE1)]
 )
@@ -200,7 +200,7 @@ def test_vm_is_not_moved_during_a_backup_that_began_after_the_reading(real: Mock
     assert real.state()["vms"][0]["ComputerName"] == "NODE1"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_merges_that_have_to_wait_are_checked_and_timed_one_after_the_other(real: MockCluster) -> None:
     given = (TakeSnapshot(RUNS, "first"), TakeSnapshot(RUNS, "second"))
     requests = (MoveCoordinator(VOLUME1, NODE3), DeleteSnapshot(RUNS, 1), DeleteSnapshot(RUNS, 2))
@@ -237,7 +237,7 @@ def test_vm_that_has_moved_since_the_reading_stops_only_steps_that_depend_on_its
 # Maintenance
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_node_that_is_drained_by_hand_is_checked_like_any_other(real: MockCluster) -> None:
     found = lab(InstallUpdates(NODE1, ("KB1",)), LiveMigrate(RUNS, NODE3))
     assert start(real, found, byHand="$Real.vms[0].ComputerName = 'NODE2'").code == 0
@@ -253,7 +253,7 @@ def test_preview_changes_nothing(night: Rehearsed, real: MockCluster) -> None:
     assert "-Drain -Wait" in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("repairs", [1, 3], ids=["unhealthy disk", "running job"])
 def test_next_node_waits_for_the_repair_of_a_pool(repairs: int, night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$Real.cluster.S2DEnabled = 1", "Settings", repairs=repairs)
@@ -262,7 +262,7 @@ def test_next_node_waits_for_the_repair_of_a_pool(repairs: int, night: Rehearsed
     assert ("Waiting: The storage job Repair is Running." in run.said) == (repairs > 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_repair_that_never_ends_stops_the_script(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$Real.cluster.S2DEnabled = 1", "Settings", repairs=1000)
     assert (run.code, run.commands) == (1, [DRAIN, RESTART, RESUME])
@@ -275,7 +275,7 @@ def test_powershell_7_is_refused_with_the_line_to_use(night: Rehearsed, real: Mo
     assert 'powershell.exe -ExecutionPolicy Bypass -File "' in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: MockCluster) -> None:
     found = lab(
         PatchNodes((NODE1,), offline_seconds=1.0, failback=False), given=(SetQuorum(QuorumModel.NODE_MAJORITY),)
@@ -286,7 +286,7 @@ def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: Moc
     assert real.run(From=2).commands == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "sentence"),
     [
@@ -304,7 +304,7 @@ def test_unhealthy_cluster_loses_no_node(first: str, sentence: str, night: Rehea
     assert sentence in run.said and "The step changed nothing." in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("node", "is_restarted"), [("NODE1", True), ("NODE3", False)])
 def test_lost_path_of_the_drained_node_only_warns(real: MockCluster, node: str, *, is_restarted: bool) -> None:
     found = lab(PatchNodes((NODE1,), offline_seconds=1.0, failback=False))
@@ -314,7 +314,7 @@ def test_lost_path_of_the_drained_node_only_warns(real: MockCluster, node: str, 
     assert (RESTART in run.commands, f"is in redirected access on {node}." in run.said) == (is_restarted, True)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, breaks=NAME)
     assert (run.code, run.commands) == (1, [DRAIN])
@@ -326,7 +326,7 @@ def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(night
     assert real.run(From=2, Ignore=f"other,{ROLE}").code == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failed_drain_is_continued_as_advised(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, stuck=NAME)
     assert "continue with -From 1." in run.said
@@ -337,7 +337,7 @@ def test_failed_drain_is_continued_as_advised(night: Rehearsed, real: MockCluste
     assert {row.result for row in compare_transcript(night.runbook, state["transcript"])} == {"done"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [1, 2])
 def test_drain_that_was_finished_by_hand_is_continued(step: int, night: Rehearsed, real: MockCluster) -> None:
     start(real, night, stuck=NAME)
@@ -361,7 +361,7 @@ def test_script_that_runs_no_step_is_not_done(night: Rehearsed, real: MockCluste
     assert real.run(From=8).said.endswith("Nothing was run: There is no step 8 or later.")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_maintenance_without_restart_waits_or_runs_the_administrators_script(real: MockCluster) -> None:
     found = lab(PatchNodes((NODE1,), restarts=False, offline_seconds=60.0))
     assert found.runbook.steps[1].title == "Maintain NODE1"
@@ -375,7 +375,7 @@ def test_maintenance_without_restart_waits_or_runs_the_administrators_script(rea
     assert "The work on NODE1 ended with exit code 3." in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_work_is_found_in_the_current_folder_before_a_node_is_drained(
     night: Rehearsed, real: MockCluster, tmp_path: Path
 ) -> None:
@@ -389,7 +389,7 @@ def test_work_is_found_in_the_current_folder_before_a_node_is_drained(
     assert (right.code, right.commands[:3]) == (0, [DRAIN, "NODE1", RESTART])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_node_is_not_restarted_under_a_local_vm_that_the_rehearsal_did_not_have(
     night: Rehearsed, real: MockCluster
 ) -> None:
@@ -468,7 +468,7 @@ def test_values_unknown_to_the_lab_are_mandatory_parameters() -> None:
     assert "Read-Host -Prompt" not in found.script
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_clone_takes_a_fresh_export_and_removes_it_after_a_failure(real: MockCluster) -> None:
     found = rehearsed(record_of(collected=""), CloneVm(OFF, "Copy", ID))
     assert start(real, found, fails="Import-VM").commands[-3:] == ["Import-VM", "Remove-VM", "Remove-Item"]
@@ -492,7 +492,7 @@ def test_delete_merges_real_checkpoints_first_after_the_cluster_has_moved_the_vm
     assert (run.code, differences(real.state(), found.after).get("harm")) == (0, None)
 
 
-@pytest.mark.quick_cases("another disk")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("request_", "first"),
     [
@@ -520,7 +520,7 @@ def test_no_file_is_deleted_that_the_rehearsal_did_not_show(request_: Request, f
     assert (run.code, run.commands) == (1, [])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("start_from", "first", "is_created"),
     [

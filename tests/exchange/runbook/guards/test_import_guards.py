@@ -77,7 +77,7 @@ def test_export_of_another_vm_is_refused(real: MockCluster, rehearsal: Rehearsed
     assert "but ERP has the ID" in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("obstacle", OBSTACLES)
 def test_obstacle_is_named_before_the_first_change(obstacle: str, real: MockCluster, rehearsal: Rehearsed) -> None:
     change, sentence = OBSTACLES[obstacle]
@@ -86,7 +86,7 @@ def test_obstacle_is_named_before_the_first_change(obstacle: str, real: MockClus
     assert sentence in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_stays_disconnected_if_sysprep_has_not_run(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, byHand="'The administrator only types done.'")
     assert run.code == 1
@@ -95,7 +95,7 @@ def test_copy_stays_disconnected_if_sysprep_has_not_run(real: MockCluster, rehea
     assert f"Files of COPY in {FOLDER}" in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failed_copy_spares_the_export_and_can_be_repeated(real: MockCluster, rehearsal: Rehearsed) -> None:
     whole = copy.deepcopy(rehearsal.before)
     put_export(whole, rehearsal.cluster, "ERP")
@@ -107,7 +107,7 @@ def test_failed_copy_spares_the_export_and_can_be_repeated(real: MockCluster, re
     assert retry.code == 0, retry.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_export_on_a_share_is_copied_by_this_computer(real: MockCluster, rehearsal: Rehearsed) -> None:
     share = "\\\\FS1\\Exports\\Model"
     state = copy.deepcopy(rehearsal.before)
@@ -123,7 +123,7 @@ def test_export_on_a_share_is_copied_by_this_computer(real: MockCluster, rehears
     assert any(path.startswith(f"{FOLDER}\\") for path in real.state()["files"]["shared"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_whose_parent_is_an_original_is_not_imported(real: MockCluster, rehearsal: Rehearsed) -> None:
     name = vm_named(rehearsal.cluster, "ERP").disks[0].name
     run = run_import(real, rehearsal, f"$Real.parents['{FOLDER}\\{name}'] = 'D:\\original.vhdx'")
@@ -131,7 +131,7 @@ def test_copy_whose_parent_is_an_original_is_not_imported(real: MockCluster, reh
     assert "Compare-VM" not in run.commands
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_finding_of_compare_vm_is_shown_and_leaves_nothing(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, incompatible="Virtual Hard Disk file not found.")
     assert "failed: Virtual Hard Disk file not found. (MessageId 40010)" in run.said
@@ -140,7 +140,7 @@ def test_finding_of_compare_vm_is_shown_and_leaves_nothing(real: MockCluster, re
     assert "Left behind" not in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("connect_anyway", [False, True])
 def test_twin_is_only_connected_on_request(connect_anyway: bool, real: MockCluster, grove: Cluster) -> None:
     request = CloneVm(vm_named(grove, "FILES").id, "COPY", NEW_ID, then_start=True, connect_anyway=connect_anyway)
@@ -152,7 +152,7 @@ def test_twin_is_only_connected_on_request(connect_anyway: bool, real: MockClust
     assert differences(real.state(), copied.after) == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("then_start", "exports_memory"), [(False, True), (True, True), (True, False)])
 def test_copy_of_a_running_vm_loses_its_memory(
     then_start: bool, exports_memory: bool, real: MockCluster, grove: Cluster
@@ -169,7 +169,7 @@ def test_copy_of_a_running_vm_loses_its_memory(
     assert differences(real.state(), copied.after) == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_only_the_copy_loses_the_memory_of_a_checkpoint(real: MockCluster, grove: Cluster) -> None:
     original = vm_named(grove, "FILES")
     copied = rehearsed(grove.record(), CloneVm(original.id, "COPY", NEW_ID, connect_anyway=False))
@@ -187,7 +187,7 @@ def test_checkpoints_in_an_export_of_the_user_keep_their_memory(rehearsal: Rehea
     assert "Remove-VMSavedState -VMSnapshot" not in rehearsal.script
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_that_keeps_its_memory_is_never_started(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, ignores="Remove-VMSavedState")
     assert run.code == 1
@@ -195,7 +195,7 @@ def test_copy_that_keeps_its_memory_is_never_started(real: MockCluster, rehearsa
     assert "Start-VM" not in run.commands
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_connected_later", [False, True])
 def test_twin_without_a_choice_is_only_connected_by_a_later_step(
     is_connected_later: bool, real: MockCluster, grove: Cluster

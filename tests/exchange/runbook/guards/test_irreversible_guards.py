@@ -177,7 +177,7 @@ def test_every_kind_of_step_is_known_to_have_a_way_back_or_not() -> None:
     )
 
 
-@pytest.mark.quick_cases("delete-saved-state")
+@pytest.mark.slow
 @pytest.mark.parametrize("case", GUARDED_CASES, ids=lambda case: case.request.__struct_config__.tag)
 def test_script_changes_nothing_where_the_lab_would_have_refused(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
@@ -193,7 +193,7 @@ def test_script_changes_nothing_where_the_lab_would_have_refused(case: Case, rea
     assert unnoticed == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("case", MORE_CASES, ids=lambda case: case.request.__struct_config__.tag)
 def test_guards_pass_on_the_cluster_of_the_lab(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
@@ -202,7 +202,7 @@ def test_guards_pass_on_the_cluster_of_the_lab(case: Case, real: MockCluster) ->
     assert run.code == 0, run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_merge_that_does_not_fit_in_the_lab_stops_the_script_and_says_so(real: MockCluster) -> None:
     cluster = lab_after(record_of(), (TakeSnapshot(OFF),)).world.cluster
     vm, request = cluster.vms[OFF], DeleteSnapshot(OFF, 1)
@@ -218,7 +218,7 @@ def test_merge_that_does_not_fit_in_the_lab_stops_the_script_and_says_so(real: M
     assert "MB for the merge of DB01. Free some space there first." in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("stop", [ShutDownVm(RUNS), TurnOffVm(RUNS), SaveVm(RUNS), ResetVm(RUNS)])
 @pytest.mark.parametrize("is_repaired", [False, True])
 def test_vm_is_not_stopped_while_a_parent_disk_is_missing(stop: Request, is_repaired: bool, real: MockCluster) -> None:

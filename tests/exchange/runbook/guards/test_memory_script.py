@@ -9,7 +9,7 @@ from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.request_cases.memory_cases import change_of
 from tests.harness.runbooks.runbook_labs import rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

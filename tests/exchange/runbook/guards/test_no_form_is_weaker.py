@@ -46,7 +46,7 @@ def following(tmp_path, record, *earlier_requests, sender=None):
         yield followed
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("trouble", "said"), TROUBLES.values(), ids=TROUBLES)
 def test_copied_drain_stops_where_the_real_step_reports(real: MockCluster, tmp_path, trouble: str, said: str) -> None:
     with following(tmp_path, night_record("2022", 3)) as followed:
@@ -108,7 +108,7 @@ def test_repeated_step_only_skips_what_it_can_have_changed(tmp_path) -> None:
     assert still_compared(RemoveAdapter(vm.id)) == ["switch of"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("colleague_takes_one", [False, True])
 def test_continued_runbook_deletes_no_new_checkpoint(real: MockCluster, tmp_path, *, colleague_takes_one: bool) -> None:
     with following(tmp_path, small_record(), *CHECKPOINTS) as followed:

@@ -67,7 +67,7 @@ WHILE_OFF = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", WHILE_OFF)
 def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: MockCluster) -> None:
     request, change, reason = WHILE_OFF[name]
@@ -80,7 +80,7 @@ def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: MockClu
         assert any(failure in line and reason in line for line in run.said.splitlines()), run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_checkpoint_that_an_earlier_step_deletes_is_no_reason_against_deleting_its_vm(real: MockCluster) -> None:
     steps = (DeleteSnapshot(RUNS, 1), ShutDownVm(RUNS), DeleteVm(RUNS))
     rehearsal = rehearsed(record_of(), *steps, given=(TakeSnapshot(RUNS),))
@@ -88,7 +88,7 @@ def test_checkpoint_that_an_earlier_step_deletes_is_no_reason_against_deleting_i
     assert (run.code, "Remove-VM" in run.commands) == (0, True), run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_what_earlier_steps_bring_about_is_not_checked_before_them(real: MockCluster) -> None:
     hardware = (AddController(RUNS), MORE, RemoveDisk(RUNS, (Controller.SCSI, 1, 0), True), RemoveController(RUNS))
     network = (AddSwitch("Lab", SwitchKind.PRIVATE), SetAdapter(RUNS, 0, "Lab"))
@@ -97,7 +97,7 @@ def test_what_earlier_steps_bring_about_is_not_checked_before_them(real: MockClu
     assert (run.code, differences(real.state(), rehearsal.after)) == (0, {}), run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("request_", "change", "reason"),
     [
@@ -121,7 +121,7 @@ def test_step_checks_before_its_first_change(request_: Request, change: str, rea
     assert (run.code, run.commands, reason in run.said) == (1, [], True), run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_file_whose_path_the_lab_lacks_is_checked_too(real: MockCluster) -> None:
     first, second, *others = record_of().vms
     second = replace(second, disks=(replace(second.disks[0], path=""),))
@@ -145,7 +145,7 @@ FAILURES = {
 }
 
 
-@pytest.mark.quick_cases("new file")
+@pytest.mark.slow
 @pytest.mark.parametrize("name", FAILURES)
 def test_failure_names_what_it_leaves_behind(name: str, real: MockCluster) -> None:
     requests, command, expected = FAILURES[name]
@@ -154,7 +154,7 @@ def test_failure_names_what_it_leaves_behind(name: str, real: MockCluster) -> No
     assert (run.code, left) == (1, expected), run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("request_", "sentence"),
     [

@@ -74,7 +74,7 @@ def test_cluster_that_is_as_in_the_lab_passes_every_subject(night: Rehearsed, re
     assert (run.code, re.findall("Preflight .*", run.said)) == (0, [f"Preflight passed: {subjects}."])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_preview", [True, False])
 def test_every_fault_is_listed_at_once(is_preview: bool, night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "; ".join(FAULTS), as_file=True, WhatIf=is_preview, Work="missing.ps1")
@@ -83,7 +83,7 @@ def test_every_fault_is_listed_at_once(is_preview: bool, night: Rehearsed, real:
     assert "Preflight passed" not in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_preview_with_file_finds_a_fault(night: Rehearsed, tmp_path: Path) -> None:
     if not PWSH:
         pytest.skip(WHY_NOT)
@@ -92,7 +92,7 @@ def test_preview_with_file_finds_a_fault(night: Rehearsed, tmp_path: Path) -> No
     assert (ended.returncode, "failed (Faults): A cable is loose." in ended.stdout) == (1, True), ended
 
 
-@pytest.mark.quick_cases("Get-VM-Drains")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "subject"),
     [("Get-VM", "Drains"), ("Get-PhysicalDisk", "Pool"), ("Get-ClusterSharedVolumeState", "Volumes")],
@@ -118,7 +118,7 @@ def test_vms_that_would_stay_on_a_later_node_stop_the_night_before_it_begins(rea
     assert real.run(From=7, WhatIf=True).code == 0
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("system", "count"), [("Azure Stack HCI", 3), ("Windows Server 2025 Azure Edition", 0)])
 def test_what_azure_local_forbids_is_a_warning_in_lab_and_script(system: str, count: int, real: MockCluster) -> None:
     nodes = tuple(replace(node, installation=replace(node.installation, system=system)) for node in record_of().nodes)
@@ -137,7 +137,7 @@ def test_constrained_language_is_named(night: Rehearsed, real: MockCluster) -> N
     assert real.do(constrained, night.script).startswith("Nothing was run: application control restricts PowerShell")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("schedule", "said"),
     [
@@ -153,7 +153,7 @@ def test_schedule_of_cluster_aware_updating(schedule: str, said: str, night: Reh
     assert said in start(real, night, role, WhatIf=True).said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "ignored", "said"),
     [
@@ -173,7 +173,7 @@ def test_drain_names_the_cause_within_minutes_if_the_preflight_is_overruled(
     assert real.state()["seconds"] - night.before["seconds"] < 600
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_offline_volume_and_slow_drive_can_be_accepted_by_name(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, f"{OFFLINE}; {SLOW}", Ignore="Volume2,1/6")
     assert (run.code, real.state()["harm"]) == (0, []), run.said

@@ -74,7 +74,7 @@ def test_start_does_not_look_for_the_stopped_role_of_an_earlier_set():
     assert f"Get-VM -Id '{RECORD.vms[OFF].guid}'" not in "\n".join(step.before)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("request_", ON_ROLE[:-1], ids=lambda request: type(request).__name__)
 def test_script_on_a_stopped_role_ends_as_the_lab(request_, real):
     rehearsal = begin(real, STOPPED, request_)
@@ -90,7 +90,7 @@ def test_stopped_role_is_unreadable_and_its_last_known_files_refuse():
     assert [problem.code for problem in blockers(EXPAND.check(with_known_child))] == ["file-needed"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("has_no_wmi", [False, True])
 def test_role_that_was_stopped_since_stops_an_expansion_unless_it_is_ignored(real, has_no_wmi):
     begin(real, RECORD, EXPAND)
@@ -101,7 +101,7 @@ def test_role_that_was_stopped_since_stops_an_expansion_unless_it_is_ignored(rea
     assert real.run(Ignore="DB01", From=1).commands == ["Resize-VHD"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_stopped_role_stops_the_removal_of_any_volume_but_not_its_maintenance(real):
     for line, is_stopped in (
         ("Assert-NoVMOnVolume 'C:\\Empty'", True),
@@ -114,7 +114,7 @@ def test_stopped_role_stops_the_removal_of_any_volume_but_not_its_maintenance(re
         assert ("its role is stopped" in real.run().said) is is_stopped
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("stopped", [RUNS, OFF], ids=["parent", "child"])
 def test_start_does_not_ruin_a_child_while_either_role_is_stopped(real, stopped):
     record = with_stopped_role(with_child(RECORD, RUNS, OFF), stopped)
@@ -133,7 +133,7 @@ def test_start_of_a_stopped_role_names_and_starts_all_its_vms():
     assert [(started[vm].state, started[vm].is_unlisted) for vm in (RUNS, OFF)] == [(VmState.RUNNING, False)] * 2
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_role_that_has_got_another_vm_is_not_started(real):
     rehearsal = rehearsed(STOPPED, StartVm(OFF))
     shared = rehearsed(with_stopped_role(with_shared_role(RECORD, OFF, RUNS), OFF, RUNS), StartVm(OFF))
@@ -145,7 +145,7 @@ def test_role_that_has_got_another_vm_is_not_started(real):
     assert real.run().commands == ["Start-ClusterGroup"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("moved", [RUNS, OFF])
 def test_files_of_either_vm_of_a_role_can_move(real, moved):
     begin(real, with_shared_role(record_of(), RUNS, OFF), MoveStorage(moved, VOLUME2))
@@ -153,7 +153,7 @@ def test_files_of_either_vm_of_a_role_can_move(real, moved):
     assert run.code == 0, run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_silent_node_stops_the_move_of_what_may_be_a_base_image(real):
     begin(real, RECORD, MoveStorage(OFF, VOLUME2))
     real.do("$Real.nodes.NODE3.State = 'Down'")

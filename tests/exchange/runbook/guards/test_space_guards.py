@@ -71,7 +71,7 @@ def _guards_and_commands(case: Case) -> tuple[Cluster, tuple[str, ...], str]:
     return cluster, step.before, "\n".join(map(code_of, step.run))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_step_that_writes_ends_its_guards_with_one_that_stops_it_on_full_storage(real: MockCluster) -> None:
     tried = set()
     for case in (*(case for case in CASES if case.profile != OLD), *_ON_LOCAL_DRIVES):
@@ -96,7 +96,7 @@ def test_every_step_that_writes_ends_its_guards_with_one_that_stops_it_on_full_s
     assert {"delete-snapshot", "delete-vm"} <= tried
 
 
-@pytest.mark.quick_cases("delete-vm")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "case",
     [
@@ -123,7 +123,7 @@ _SAVING = (
 )
 
 
-@pytest.mark.quick_cases("take-volume-offline")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "case",
     [
@@ -147,7 +147,7 @@ def test_whatever_saves_a_vm_checks_the_space_in_the_lab_and_in_its_script(case:
     assert "lacks 1024 MB for the memory of" in run.errors[0]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_lab_minds_full_volumes_wherever_the_commands_write_there() -> None:
     for case in CASES:
         cluster, guards, commands = _guards_and_commands(case)
@@ -171,7 +171,7 @@ def _minds_space(case: Case, cluster: Cluster) -> bool:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("megabytes_by_path", "error"),
     [

@@ -10,7 +10,7 @@ from tests.harness.engine.storage_labs import VOLUME2
 from tests.harness.powershell.mock_cluster import MockCluster, Run
 from tests.harness.runbooks.runbook_labs import RUNS, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _WHOLE = MoveStorage(RUNS, VOLUME2)
 _ONE_DISK = MoveStorage(RUNS, VOLUME2, only=((Controller.IDE, 0, 0),))

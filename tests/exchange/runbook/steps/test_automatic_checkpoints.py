@@ -82,7 +82,7 @@ _WAYS: dict[str, tuple[list[Request], list[int]]] = {
 """What follows the start of a VM, and the IDs of its checkpoints afterward."""
 
 
-@pytest.mark.quick_cases("take one and apply")
+@pytest.mark.slow
 @pytest.mark.parametrize("way", _WAYS)
 def test_lab_and_script_leave_the_same_checkpoints(way: str, real: MockCluster) -> None:
     requests, expected = _WAYS[way]
@@ -98,7 +98,7 @@ def test_lab_and_script_leave_the_same_checkpoints(way: str, real: MockCluster) 
     assert {path: pair for path, pair in unequal.items() if "/ComputerName" not in path and "/Owner" not in path} == {}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("request_on_it", [RevertVm(RUNS), ApplySnapshot(RUNS, 1), ResetVm(RUNS)], ids=repr)
 @pytest.mark.parametrize("kind", [CheckpointType.PRODUCTION, CheckpointType.STANDARD])
 def test_checkpoint_stays_although_the_lab_does_not_know_that_it_is_automatic(
@@ -113,7 +113,7 @@ def test_checkpoint_stays_although_the_lab_does_not_know_that_it_is_automatic(
     assert real.state()["vms"][RUNS]["State"] == rehearsal.after["vms"][RUNS]["State"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("stop", "is_automatic", "commands"),
     [
@@ -150,7 +150,7 @@ def _taking_first(*given: Request, is_flag_read: bool, has_device: bool = False)
     return rehearsal
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_flag_read", [True, False])
 def test_vm_that_cannot_be_saved_is_only_turned_off_on_its_new_base(is_flag_read: bool, real: MockCluster) -> None:
     rehearsal = _taking_first(is_flag_read=is_flag_read, has_device=True)
@@ -160,7 +160,7 @@ def test_vm_that_cannot_be_saved_is_only_turned_off_on_its_new_base(is_flag_read
     assert _run(real, rehearsal, skipsPreflight=True, ignores="Checkpoint-VM").commands == ["Checkpoint-VM"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_flag_read", [True, False])
 def test_new_checkpoint_and_saved_memory_have_to_fit_together(is_flag_read: bool, real: MockCluster) -> None:
     settings = (SetAutomaticActions(OFF, stop=StopAction.SHUT_DOWN), SetCheckpointType(OFF, CheckpointType.STANDARD))
@@ -184,7 +184,7 @@ def test_runbook_says_beforehand_that_the_memory_has_to_fit_twice() -> None:
         assert any(remark.startswith("The script stops unless") for remark in step.remarks) is is_stopped
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_each_step_that_stops_a_vm_checks_the_room_for_its_merge_and_only_an_explicit_stop_has_one() -> None:
     """This also finds a new request that stops VMs."""
     stopping = set()
@@ -200,7 +200,7 @@ def test_each_step_that_stops_a_vm_checks_the_room_for_its_merge_and_only_an_exp
     assert {ShutDownVm, TurnOffVm, RestartWithMemory, ResizeVm, MoveVm} <= stopping
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_time_of_a_stop_includes_its_merge() -> None:
     lab = lab_after(_record(), (_START,))
     vm = lab.world.cluster.vms[OFF]
@@ -223,7 +223,7 @@ def test_time_of_a_revert_includes_the_save_that_only_its_script_makes() -> None
     assert with_new_one.forecast.seconds > 1.5 * save.forecast.seconds
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("action", "expected"), [(StopAction.SHUT_DOWN, 2), (StopAction.TURN_OFF, 2), (StopAction.SAVE, 1)]
 )

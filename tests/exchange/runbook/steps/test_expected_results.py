@@ -28,7 +28,7 @@ _TOGETHER = (
 )
 
 
-@pytest.mark.quick_cases("nothing")
+@pytest.mark.slow
 @pytest.mark.parametrize("ignored", ["nothing", "Set-VMProcessor", "Checkpoint-VM"])
 def test_requests_made_together_stop_only_at_a_command_without_effect(ignored: str, real: MockCluster) -> None:
     cluster = Cluster(record_of())

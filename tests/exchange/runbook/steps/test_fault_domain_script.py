@@ -7,7 +7,7 @@ from hvgui.requests.failover.fault_domains import SetFaultDomain
 from tests.harness.powershell.mock_cluster import MockCluster
 from tests.harness.runbooks.runbook_labs import record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _NODE = NodeId(0)
 

@@ -19,6 +19,8 @@ from tests.harness.powershell.mock_cluster import MockCluster, Run
 from tests.harness.powershell.mock_state import differences
 from tests.harness.runbooks.runbook_labs import RUNS, Rehearsed, record_of, rehearsed
 
+pytestmark = pytest.mark.slow
+
 
 def start(real: MockCluster, found: Rehearsed, first: str = "", **quirks: str) -> Run:
     real.begin(found.before, found.script, found.profile, **quirks)
@@ -26,7 +28,6 @@ def start(real: MockCluster, found: Rehearsed, first: str = "", **quirks: str) -
     return real.run()
 
 
-@pytest.mark.thorough
 def test_disk_is_expanded_and_never_shrunk(real: MockCluster) -> None:
     found = rehearsed(record_of(), ExpandDisk(RUNS, (Controller.SCSI, 0, 0), 5 * GIB))
     run = start(real, found)
@@ -38,7 +39,6 @@ def test_disk_is_expanded_and_never_shrunk(real: MockCluster) -> None:
     assert "The size of data.vhdx is" in run.said
 
 
-@pytest.mark.thorough
 def test_volume_on_san_is_extended_after_its_lun(real: MockCluster) -> None:
     record = record_of()
     size_bytes = record.volumes[0].size_bytes + 10 * GIB
@@ -50,7 +50,6 @@ def test_volume_on_san_is_extended_after_its_lun(real: MockCluster) -> None:
     assert start(real, found).code == 1
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("resiliency", "command"),
     [(Resiliency.THREE_WAY, "Resize-VirtualDisk"), (Resiliency.MIRROR_PARITY, "Resize-StorageTier")],
@@ -66,7 +65,6 @@ def test_volume_in_pool_is_extended(resiliency: Resiliency, command: str, real: 
     assert "The new size of Anna's" in start(real, found, ignores="Resize-Partition").said
 
 
-@pytest.mark.thorough
 def test_new_drives_and_memory_are_looked_for(real: MockCluster) -> None:
     found = rehearsed(pool_record(), AddDrives(1, nodes=(NODE1,)), AddNodeMemory(NODE1, 2 * TIB))
     name = found.cluster.nodes[NODE1].name

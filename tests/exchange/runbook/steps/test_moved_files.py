@@ -16,7 +16,7 @@ from tests.harness.powershell.mock_cluster import MockCluster, Run
 from tests.harness.powershell.mock_state import differences
 from tests.harness.runbooks.runbook_labs import OFF, RUNS, Rehearsed, lab_after, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _SYSTEM = (Controller.IDE, 0, 0)
 _DATA = (Controller.SCSI, 0, 0)

@@ -39,7 +39,7 @@ from tests.harness.runbooks.patch_nights import (
 )
 from tests.harness.runbooks.runbook_labs import rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 DRAIN, RESTART, RESUME = "Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"
 ON, OFF, WORK = "Enable-StorageMaintenanceMode", "Disable-StorageMaintenanceMode", "by hand"

@@ -26,7 +26,7 @@ _NEW = NewVm("NEW1", NEW_ID, NODE1, 2 * GIB, generation=2, size_bytes=GIB)
 _ISO = "\\\\files\\iso\\setup.iso"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("changes", [{}, {"dynamic_memory": True, "generation": 1, "then_start": True}], ids=repr)
 def test_new_vm_is_as_in_the_lab_whatever_the_defaults_and_each_setting_is_checked(
     changes: dict[str, Any], real: MockCluster
@@ -75,7 +75,7 @@ def test_windows_11_gets_a_tpm_on_a_host_and_a_warning_elsewhere(
     assert any("TpmEnabled" in line for line in step.after) is gets_tpm
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_commands_for_a_tpm_work_before_the_first_start(real: MockCluster) -> None:
     host = Cluster(host_record(desktop()))
     text = replace(_NEW, system="Windows 11", size_bytes=0, then_start=True).statements(host)
@@ -86,7 +86,7 @@ def test_commands_for_a_tpm_work_before_the_first_start(real: MockCluster) -> No
     assert (created["hasTpm"], created["State"], created["checkpoints"]) == (True, "Running", [])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "other_name"), [("Web [1]*", "Web 1b"), ("Twin", "Twin")])
 def test_eject_takes_only_the_disc_of_its_own_vm(name: str, other_name: str, real: MockCluster) -> None:
     record = record_of()

@@ -92,7 +92,7 @@ def test_step_says_that_a_vm_which_cannot_leave_will_stop_it(stop: Request) -> N
     assert any("stops after the drain of NODE1" in warning for warning in step.warnings)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("trip", ROUND_TRIPS)
 @pytest.mark.parametrize("given", [(), (PauseNode(NODE1),), (DrainNode(NODE1),)], ids=["up", "paused", "drained"])
 def test_node_comes_back_as_it_was(trip: str, given: tuple[Request, ...], real: MockCluster) -> None:
@@ -103,7 +103,7 @@ def test_node_comes_back_as_it_was(trip: str, given: tuple[Request, ...], real: 
     assert (state["vms"][0]["State"], state["harm"]) == ("Running", [])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @STOPS
 @pytest.mark.parametrize("is_silent", [False, True])
 def test_failed_drain_stops_the_step_which_can_be_repeated(stop: Request, is_silent: bool, real: MockCluster) -> None:
@@ -116,7 +116,7 @@ def test_failed_drain_stops_the_step_which_can_be_repeated(stop: Request, is_sil
     assert again.commands[:3] == ["Resume-ClusterNode", "Suspend-ClusterNode", "Stop-ClusterNode"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DRAINING)
 def test_last_guard_only_passes_a_live_move_type(name: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), DRAINING[name])
@@ -134,7 +134,7 @@ def test_last_guard_only_passes_a_live_move_type(name: str, real: MockCluster) -
         assert passes or (run.code, run.commands) == (1, []), (value, run.said)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DRAINING)
 def test_known_move_type_that_stops_a_vm_only_passes_when_it_is_ignored(name: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), DRAINING[name], given=(SetMoveType(RUNS, MoveType.TURN_OFF),))
@@ -144,21 +144,21 @@ def test_known_move_type_that_stops_a_vm_only_passes_when_it_is_ignored(name: st
     assert "Suspend-ClusterNode" in real.run(Ignore=rehearsal.cluster.vms[RUNS].role_name).commands
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_person_is_shown_the_instruction_and_not_the_commands(real: MockCluster) -> None:
     run = run_after(real, rehearsed(record_of(), *ROUND_TRIPS["server"]), byHand=POWER_ON)
     assert "Turn NODE1 on." in run.said.splitlines()
     assert "Resume-ClusterNode" not in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_failback_has_the_last_guard_too(real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), ResumeNode(NODE1, failback=True), given=(DrainNode(NODE1),))
     run = run_after(real, rehearsal, "$vm.role.parameters.DefaultMoveType = 0")
     assert (run.code, run.commands) == (1, []), run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_vm_that_the_rehearsal_saved_for_its_priority_passes(real: MockCluster) -> None:
     first, *others = record_of().vms
     record = record_of(vms=(replace(first, priority=Priority.LOW), *others))

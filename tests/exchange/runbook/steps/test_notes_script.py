@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from hvgui.requests.vms.settings import SetNotes
 from tests.harness.runbooks.runbook_labs import OFF, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 MARK = "#CLUSTER-INVARIANT#:{7d2c1f0e-52b3-4a61-9c55-0f3a8e6b1d42}"
 

@@ -186,7 +186,7 @@ def dropped_fields(kind: type[Request]) -> list[str]:
 
 
 @pytest.mark.checklist
-@pytest.mark.quick_cases("*Migrate*", "*Disk*", "*Memory*", "CloneVm")
+@pytest.mark.slow(but=["*Migrate*", "*Disk*", "*Memory*", "CloneVm"])
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.__name__)
 def test_each_field_changes_the_script(kind: type[Request]) -> None:
     dropped = dropped_fields(kind)
@@ -201,7 +201,7 @@ def test_field_with_a_chosen_value_changes_the_script(field: str) -> None:
     assert instructions(lab, case.request) != instructions(lab, other)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_dropped_option_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
     write = NewVm.statements
     monkeypatch.setattr(NewVm, "statements", lambda request, cluster: write(replace(request, vcpus=1), cluster))
@@ -215,7 +215,7 @@ def test_each_excuse_is_for_a_field() -> None:
         assert [field for field in reasons if not any(is_within(path, field) for path in paths)] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("case", _COMPARABLE, ids=lambda case: type(case.request).__name__)
 def test_requests_with_the_same_script_have_the_same_result(case: Case) -> None:
     """An option may be sent in one lab and dropped in another, and an excuse may be wrong."""

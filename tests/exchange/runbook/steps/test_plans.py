@@ -22,7 +22,7 @@ from tests.harness.powershell.checker import check_powershell
 from tests.harness.powershell.mock_cluster import MockCluster, Run
 from tests.harness.runbooks.runbook_labs import NAME, Rehearsed, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 DRAIN, RESTART, RESUME = "Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"
 MOVE = "Move-ClusterVirtualMachineRole"

@@ -43,7 +43,7 @@ def night() -> Rehearsed:
     return rehearsed(pool_record(3, vms=3), PatchNodes((NODE1, NODE2), offline_seconds=1.0))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("resiliency", Resiliency)
 def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: MockCluster) -> None:
     record = pool_record(2 if resiliency.is_nested else 4, resiliency)
@@ -56,7 +56,7 @@ def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: MockClust
     assert (made["FriendlyName"], layout(made)) == (NAME, layout(found.after["pool"]["virtualDisks"][-1]))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "commands", "sentence"),
     [
@@ -78,7 +78,7 @@ def test_volume_that_would_differ_stops_the_script(
     assert sentence in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("request_", "given"),
     [
@@ -102,7 +102,7 @@ def test_step_does_what_the_lab_did_and_notices_a_command_without_effect(
     assert start(real, found, ignores=command).code == 1
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_maintenance_waits_for_each_repair(night: Rehearsed, real: MockCluster) -> None:
     check_powershell(PatchNodes().statements(night.cluster), "2025")
     run = start(real, night, repairs=2)
@@ -118,7 +118,7 @@ def test_failed_drive_keeps_the_first_node_in_the_cluster(night: Rehearsed, real
     assert "Preflight failed (Pool): The drive 2/6 is 'Lost Communication'." in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_drive_that_fails_after_the_drain_prevents_the_restart(night: Rehearsed, real: MockCluster) -> None:
     assert start(real, night, fails="Restart-Computer").commands == ONE_NODE[:2]
     real.do("$Real.quirks.fails = ''; $Real.pool.drives[-1].status = 'Lost Communication'")

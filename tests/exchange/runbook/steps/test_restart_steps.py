@@ -21,7 +21,7 @@ from hvgui.requests.vms.restart import RestartVm
 from tests.harness.powershell.mock_cluster import MockCluster
 from tests.harness.runbooks.runbook_labs import ALONE, RUNS, record_of, rehearsed
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def test_restarts_that_were_asked_at_once_are_steps_of_65_seconds_each() -> None:

@@ -121,7 +121,7 @@ def changing_commands(run: Run, rehearsal: Rehearsed) -> list[str]:
 # Steps that the script does
 
 
-@pytest.mark.quick_cases("live-migrate-2025_0")
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES, ids=case_id)
 def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
@@ -148,7 +148,7 @@ def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case
             assert has_other_commands, f"The script didn't notice that {command} did nothing."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["2025", OLD])
 def test_script_runs_exactly_as_it_is_written(profile: str, real: MockCluster) -> None:
     """For speed, the other tests run their scripts with a shared copy of the functions at the end."""
@@ -174,7 +174,7 @@ def test_every_request_that_can_be_a_step_has_a_case() -> None:
 # Steps that the administrator does by hand
 
 
-@pytest.mark.quick_cases("create-lun-2025")
+@pytest.mark.slow
 @pytest.mark.parametrize("case", MANUAL_CASES, ids=case_id)
 def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
@@ -198,7 +198,7 @@ def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real
     assert run.commands == [MANUAL_WORK]
 
 
-@pytest.mark.quick_cases("load watch")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("manual_request", "profile"),
     [

@@ -19,6 +19,8 @@ from hvgui.lab.forecasts.nodes.balancing import plan_balance
 from hvgui.lab.running.session import Session
 from tests.harness.clusters.random_clusters import SEEDS, random_cluster
 
+pytestmark = pytest.mark.slow
+
 _MAX_STEPS = 5_000
 PATIENT = settings(max_examples=6, deadline=None, suppress_health_check=list(HealthCheck))
 
@@ -51,7 +53,6 @@ def _run_plan(record: ClusterRecord, wish: Wish, folder: Path) -> None:
         bridge.deleteLater()
 
 
-@pytest.mark.thorough
 @PATIENT
 @given(SEEDS)
 def test_every_plan_step_is_possible_when_its_turn_comes(qapp: object, seed: int) -> None:

@@ -43,7 +43,7 @@ def test_checks_are_listed_in_full_before_during_and_after_a_check(qtbot: QtBot)
         assert (panel.checked.heading.text() == "What was checked") is (report is not None and report.is_complete)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_same_fault_on_further_vms_is_folded_and_new_ones_are_marked(qtbot: QtBot) -> None:
     findings = (*(of_vm("iso", number) for number in range(29)), of_vm("owner", 0))
     report = replace(first_look(Cluster(small_record())), findings=findings)

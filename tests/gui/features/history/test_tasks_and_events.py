@@ -83,7 +83,7 @@ def _bars(model: TaskModel, view: ClusterView) -> set[int | None]:
     return {cell.per_mille if cell else None for cell in cells} | {round(1000 * share) for share in shares}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_migration_shows_pass_percent_and_time_left(
     model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
@@ -111,7 +111,7 @@ def test_a_migration_shows_pass_percent_and_time_left(
     assert "25 % of pass 2" in vm_activity(office_facts, office_facts.cluster.vms[VmId(3)])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_ended_tasks_keep_their_results(
     model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
@@ -146,7 +146,7 @@ def test_a_task_that_begins_and_ends_between_two_refreshes_is_seen(
     assert _row(model, 0)[2] == "Canceled"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_operation_is_shown_in_progress_and_with_how_it_ended(
     model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
@@ -189,7 +189,7 @@ def test_every_followed_request_has_a_caption() -> None:
     assert set(named) - set(REQUEST_TYPES) == {"repair-volume", "rebalance-pool"}, "only these need no request"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_task_is_canceled_from_its_row(
     qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
@@ -377,7 +377,7 @@ def test_explanation_search_uses_the_platform_terminology() -> None:
     assert "snapshot-taken" in _explained_with("snapshot was taken")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_tasks_keep_their_places_under_the_mouse(
     qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:

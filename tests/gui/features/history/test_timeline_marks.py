@@ -92,7 +92,7 @@ def test_branches_as_text() -> None:
     assert free_name(lived, "Another") == "Another"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(
     last=st.integers(0, 10**9 * 86_400 * 30),
     pixels=st.integers(50, 4_000),
@@ -127,7 +127,7 @@ def _letters(words: str) -> int:
     return 6 * len(words)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 100), st.sampled_from(Level)), max_size=60))
 def test_every_mark_is_in_one_group_and_groups_do_not_touch(moments: list[tuple[int, Level]]) -> None:
     marks, scale = Marks(), TimeScale(0, 100 * S, 500)
@@ -191,7 +191,7 @@ def test_undo_removes_marks_and_look_back_keeps_them() -> None:
     assert marks.event_count == 5
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_flood_of_events_is_thinned_to_the_newest() -> None:
     marks = Marks()
     marks.add_events(tuple(event(number, number) for number in range(KEPT + KEPT // 10 + 1)))

@@ -117,7 +117,7 @@ def opened(context: tuple[ScriptedSession, Bridge, QWidget]) -> MigrationCompari
     return shown.page
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_second_question_waits_for_the_first_answer(
     qtbot: QtBot, context: tuple[ScriptedSession, Bridge, QWidget]
 ) -> None:
@@ -173,7 +173,7 @@ def side_with(context, forecast):
     return page.sides[0]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("blackout_seconds", "slower", "is_assumed", "rating"),
     [
@@ -211,7 +211,7 @@ def test_range_of_the_forecast_is_as_wide_as_the_answer():
     assert lines["Blackout"] == "5 s to 5 min"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_blockers_are_shown_on_each_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
     session, bridge, _ = context
     nodes = [msgspec.structs.replace(node, state=NodeState.PAUSED) for node in bridge.cluster.nodes.values()][1:]
@@ -221,7 +221,7 @@ def test_blockers_are_shown_on_each_side(context: tuple[ScriptedSession, Bridge,
     assert all(side.busy_bar.isHidden() for side in dialog.sides)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_deleted_vm_is_reported(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
     session, bridge, _ = context
     dialog = opened(context)
@@ -230,7 +230,7 @@ def test_deleted_vm_is_reported(context: tuple[ScriptedSession, Bridge, QWidget]
     assert {words_of(side) for side in dialog.sides} == {"This VM is no longer in the cluster."}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_two_real_migrations_are_shown_side_by_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
     session, bridge, _ = context
     dialog = opened(context)
@@ -245,7 +245,7 @@ def test_two_real_migrations_are_shown_side_by_side(context: tuple[ScriptedSessi
     assert quick.figures.text().startswith("duration 40 s, blackout 40 s")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_both_sides_have_the_same_vertical_scale(qtbot, context):
     live, quick = opened(context).sides
     live.forecast = forecast_of(live_task())
@@ -258,7 +258,7 @@ def test_both_sides_have_the_same_vertical_scale(qtbot, context):
     qtbot.waitUntil(lambda: quick.memory._scale == live.memory._scale)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_forecast_for_a_real_cluster_promises_no_more_than_migrate(context):
     forecast = forecast_with_range(0.1, 2)
     side = side_with(context, forecast)
@@ -268,7 +268,7 @@ def test_forecast_for_a_real_cluster_promises_no_more_than_migrate(context):
     assert words_of(side) == f"{in_migrate.sentence}."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unread_memory_gives_no_certain_blackout_even_without_a_range(context):
     known = side_with(context, forecast_of(live_task())).selected_migration()
     unread = dataclasses.replace(known, is_rough=True, is_assumed=True)
@@ -277,7 +277,7 @@ def test_unread_memory_gives_no_certain_blackout_even_without_a_range(context):
     assert (answer.rating, answer.figures) == (Rating.UNKNOWN, ())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_real_migration_claims_nothing_that_was_not_measured(context, monkeypatch):
     session, bridge, _ = context
     side = opened(context).sides[1]

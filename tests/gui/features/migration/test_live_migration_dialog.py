@@ -185,14 +185,14 @@ def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDi
     assert dialog.buttons.main.isEnabled()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
     dialog = context.open(target=2)
     assert dialog.page.form.targets.currentItem().text(0) == "NODE3"
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(2))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
@@ -213,7 +213,7 @@ def test_draft_has_one_forecast(context: OpenDialogs) -> None:
     assert (len(context.session.previews), context.session.forecasts) == (1, [])
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_forecast_stays_on_the_card_while_it_is_renewed(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -222,7 +222,7 @@ def test_forecast_stays_on_the_card_while_it_is_renewed(context: OpenDialogs) ->
     assert _answer(dialog) == ("Clients won't notice", "good")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: OpenDialogs) -> None:
     dialog = context.open(target=1)
     form = dialog.page.form
@@ -237,7 +237,7 @@ def test_chosen_node_is_rated_again_once_its_free_memory_has_drifted(context: Op
     assert not form.shows_old_memory
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))
@@ -245,7 +245,7 @@ def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDial
     assert dialog.buttons.main.isEnabled()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_100_mbit_link_gives_a_warning(context: OpenDialogs) -> None:
     dialog = context.open()
     slow = [Link(NodeId(n), MIGRATION, bytes_per_second=12.5e6) for n in range(3)]
@@ -257,7 +257,7 @@ def test_100_mbit_link_gives_a_warning(context: OpenDialogs) -> None:
     assert dialog.buttons.main.isEnabled()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     dialog = context.open()
     context.change(msgspec.structs.replace(context.bridge.cluster.nodes[NodeId(1)], state=NodeState.PAUSED))
@@ -272,7 +272,7 @@ def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     assert dialog.page.form.targets.rows[-1].note == "NODE2 can't host virtual machines because it is paused."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) -> None:
     dialog = context.open()
     assert (
@@ -283,7 +283,7 @@ def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) 
     assert dialog.job.draft.requests[0] == LiveMigrate(vm=VmId(0), to=NodeId(1), queue=True)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
     dialog = context.open()
     network = dialog.page.form.network
@@ -295,7 +295,7 @@ def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
     assert not network.isEnabled()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
     dialog = context.open()
     context.forecast()
@@ -327,7 +327,7 @@ def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs, mo
     assert dialog.buttons.stop.isHidden()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_queued_migration_has_begun_no_step(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.job.send()
@@ -337,7 +337,7 @@ def test_queued_migration_has_begun_no_step(context: OpenDialogs) -> None:
     assert {step.state for step in dialog.page.steps.steps} == {StepState.PENDING}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackout(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.job.send()
@@ -351,7 +351,7 @@ def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackou
     assert "Can't cancel" in dialog.buttons.reason.text()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.job.send()
@@ -378,7 +378,7 @@ def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDial
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_task_that_ended_before_its_receipt_came_is_not_lost(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -398,7 +398,7 @@ def test_refusal_shows_its_message(context: OpenDialogs) -> None:
     assert dialog.buttons.cancel.text() == "Close"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["cancelled", "failed"])
 def test_a_lab_that_closes_before_it_answers(context: OpenDialogs, how: str) -> None:
     dialog = context.open()
@@ -420,7 +420,7 @@ def test_the_vm_vanishes_while_the_form_is_open(context: OpenDialogs) -> None:
     assert dialog.context.window.messages == ["'Migrate VM00' was closed because VM00 is no longer in the cluster."]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_link_is_cut_while_the_form_is_open(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
@@ -440,7 +440,7 @@ def test_the_engine_crashes_while_the_dialog_is_open(context: OpenDialogs) -> No
     assert _answer(dialog) == ("The engine stopped; the lab is as of its last commit.", "bad")
 
 
-@pytest.mark.quick_cases("False")
+@pytest.mark.slow(but=["False"])
 @pytest.mark.parametrize("is_running", [False, True])
 def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context = OpenDialogs(qtbot)
@@ -460,7 +460,7 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context.window.deleteLater()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
@@ -471,7 +471,7 @@ def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs
     assert dialog.buttons.main.isEnabled()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_forecast_request()
@@ -481,7 +481,7 @@ def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDi
     assert _figures(dialog)["Passes"] == "3"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record()
     off = msgspec.structs.replace(record.vms[0], state=type(record.vms[0].state).OFF, assigned_bytes=0)
@@ -490,7 +490,7 @@ def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], Open
     assert dialog.buttons.main.isEnabled()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     context = dialogs_of(streaming_record(vms=3))
     dialog = context.open(vms=3)
@@ -514,7 +514,7 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     assert dialog.buttons.cancel.text() == "Run in &background", "one of them still runs"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record(vms=2)
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
@@ -527,7 +527,7 @@ def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterR
     assert [request.vm for request, _ in context.session.asked] == [0]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record(vms=2)
     there = msgspec.structs.replace(record.vms[0], owner=NodeId(1))
@@ -537,7 +537,7 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     context.forecast()
@@ -548,7 +548,7 @@ def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: 
     assert not [request for request, _ in context.session.asked if isinstance(request, CancelMigration)]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     dialog.resize(780, 700)
@@ -583,7 +583,7 @@ def test_the_command_can_be_copied(context: OpenDialogs) -> None:
     QGuiApplication.clipboard().clear()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     dialog = context.open()
     page = dialog.page
@@ -592,7 +592,7 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     assert "of 5 stars" in page.form.targets.topLevelItem(0).data(0, Qt.ItemDataRole.AccessibleTextRole)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_warning_of_a_check_comes_with_the_judgment(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(
         LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network.", subject="VM00"),)
@@ -626,7 +626,7 @@ def test_proposal_says_when_no_node_avoids_a_partner(dialogs_of: Callable[[Clust
     assert dialog.page.form.targets.rows[0].note.endswith("Every other node has one too.")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_result_keeps_the_caveat_on_memory_that_was_not_read(
     dialogs_of: Callable[[ClusterRecord], OpenDialogs],
 ) -> None:

@@ -70,9 +70,7 @@ def _tight_record(dice):
     return lab_record(*vms, nodes=3, profile=PROFILES[dice.choice(("2016", "2022"))])
 
 
-@pytest.mark.parametrize(
-    "seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(8, 200))]
-)
+@pytest.mark.parametrize("seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(8, 200))])
 def test_each_vm_that_is_called_ready_arrives_in_a_tight_cluster(stepped_lab, seed):
     dice = Random(seed)
     record = _tight_record(dice)

@@ -12,6 +12,8 @@ from hvgui.gui.features.nodes.maintenance import answer
 from hvgui.lab.maintenance.planning import plan_maintenance
 from tests.harness.clusters.small_cluster import small_record, small_vm
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def first_run():
@@ -19,7 +21,6 @@ def first_run():
     return plan_maintenance(world, stages=()), world.cluster
 
 
-@pytest.mark.thorough
 def test_unfinished_plan_names_only_what_keeps_it_from_being_green(first_run):
     forecast, cluster = first_run
     assert answer.forecast_answer(forecast, cluster).outcome == "Further runs have yet to confirm that."
@@ -27,7 +28,6 @@ def test_unfinished_plan_names_only_what_keeps_it_from_being_green(first_run):
     assert "failure of a node" in answer.forecast_answer(with_range, cluster).outcome
 
 
-@pytest.mark.thorough
 def test_lesser_harm_is_not_repeated_below_the_findings(first_run, monkeypatch):
     down = VmHarm(VmId(0), "VM00", HarmKind.STOP, 0, 60.0)
     noticed = VmHarm(VmId(1), "VM01", HarmKind.POSSIBLE_BLACKOUT, 0, 11.0)

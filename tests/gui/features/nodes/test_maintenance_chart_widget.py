@@ -22,7 +22,7 @@ def chart(qtbot: QtBot) -> MaintenanceChart:
     return widget
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_step_is_painted_where_it_can_be_clicked(chart: MaintenanceChart) -> None:
     chosen: list[object] = []
     chart.chosen.connect(chosen.append)

@@ -27,7 +27,7 @@ def test_shown_and_further_findings_add_up_to_those_of_health() -> None:
     assert more_text(assessed, 1, None) == "1 more"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("request_name", ["", "crash-node", "drain-node"])
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "todays-business", "inherited-cluster"])
 def test_trouble_in_the_line_is_the_top_of_fix_first_and_the_badge_counts_it(name: str, request_name: str) -> None:

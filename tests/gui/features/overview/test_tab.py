@@ -43,7 +43,7 @@ def _cluster(*vms: VirtualMachine, nodes: int = 3) -> Cluster:
     return Cluster(small_record(vms, nodes))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_lab_opens_on_the_overview_and_a_node_on_its_own_card(window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
     tabs, cluster = window.panes.details.tabs, window.context.cluster
@@ -56,7 +56,7 @@ def test_a_lab_opens_on_the_overview_and_a_node_on_its_own_card(window: MainWind
     assert tiles_of(tab.cards) == dict.fromkeys(cluster.vms_on(NodeId(1)), 1)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("ref", [vm_ref(0), node_ref(1), Ref(Kind.VOLUME, 0)], ids=lambda ref: ref.kind.name)
 def test_right_click_opens_the_menu_of_the_clicked_object(window: MainWindow, tab: OverviewTab, ref: Ref) -> None:
     point = point_of(tab.cards, ref)
@@ -69,7 +69,7 @@ def test_right_click_opens_the_menu_of_the_clicked_object(window: MainWindow, ta
     assert window.registry.actions["vm.live-migrate-ask"].isEnabled() is (ref.kind is Kind.VM)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
     window.panes.inventory.line.setText("sql")
@@ -78,7 +78,7 @@ def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: Overvi
     assert lit == {"SQL01", "SQL02"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_status_item_gives_its_reason_and_leads_to_its_tab(
     qtbot: QtBot, window: MainWindow, tab: OverviewTab
 ) -> None:
@@ -128,8 +128,7 @@ def test_current_health_check_settles_what_only_a_simulation_can_tell(monkeypatc
     assert [one.tone for line in lines for one in line if one.text.endswith(titles)] == [Rating.UNKNOWN, Rating.BAD]
 
 
-@pytest.mark.thorough
-@pytest.mark.release
+@pytest.mark.slow
 def test_line_says_that_a_finding_is_gone_only_in_the_lab() -> None:
     lab = Lab.load("inherited-cluster")
     lab.fix("local-iso:payroll")

@@ -20,6 +20,8 @@ from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion, preview
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
 from tests.harness.window.stepped_lab import answer_of
 
+pytestmark = pytest.mark.slow
+
 VMS = (0, 1, 2)
 
 

@@ -20,7 +20,7 @@ def parents_of_rows(row: QTreeWidgetItem, number: int = 0) -> dict[int, int]:
     return parents
 
 
-@pytest.mark.quick_cases("based on none", "files in a circle")
+@pytest.mark.slow(but=["based on none", "files in a circle"])
 @pytest.mark.parametrize("flaw", BROKEN_CHAINS)
 def test_each_checkpoint_and_now_has_one_row_below_its_parent(qtbot, tmp_path: Path, flaw: str) -> None:
     cluster = cluster_of(inventory_with(flaw), tmp_path)

@@ -10,8 +10,9 @@ from hvgui.lab.importing.inventory import import_inventory
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.extended
+
 def test_checkpoint_that_was_read_has_its_date_and_its_files_under_their_disk(tmp_path: Path) -> None:
     simulated = SimulatedCluster(practice_record())
     own = next(vm for vm in simulated.world.cluster.vms.values() if vm.name == "APP01")

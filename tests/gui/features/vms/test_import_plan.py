@@ -44,7 +44,7 @@ def test_pattern_generates_names() -> None:
     assert names_of("WEB09", 3, taken={"web10"}) == ("WEB09", "WEB11", "WEB12")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @given(st.integers(1, 60), st.sets(st.integers(1, 90)))
 def test_the_first_number_is_the_lowest_that_is_free(count: int, taken: set[int]) -> None:
     names = {f"web{number:02d}" for number in taken}
@@ -73,7 +73,7 @@ def _plan(cluster: Cluster, draft: CopyChoices, guids: Guids | None = None) -> C
     return planning.plan
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copies_are_planned_one_after_another() -> None:
     cluster, guids = Cluster(_record()), Guids()
     draft = CopyChoices((cluster.vms[VM],), names_of("C##", 3), place=StoragePlace(VOLUME2))
@@ -118,7 +118,7 @@ def test_copies_keep_their_targets_while_others_become_better() -> None:
     assert _targets(planning.plan) == _targets(first)
 
 
-@pytest.mark.quick_cases("article-lab-TEST01")
+@pytest.mark.slow(but=["article-lab-TEST01"])
 @pytest.mark.parametrize(("name", "original"), [("article-lab", "TEST01"), ("todays-business", "DC01")])
 def test_planned_copies_match_the_engine_and_the_first_gets_the_best_rating(name: str, original: str) -> None:
     lab = Lab(sample(name))
@@ -160,7 +160,7 @@ def test_node_whose_memory_was_not_read_has_no_stars(qapp: object) -> None:
     assert [target.node for target in plan.targets if not target_row(cluster, target).is_rated] == [unread]
 
 
-@pytest.mark.quick_cases("Get-VMSecurity-TpmEnabled")
+@pytest.mark.slow(but=["Get-VMSecurity-TpmEnabled"])
 @pytest.mark.parametrize(("query", "key"), [("Get-VMSecurity", "TpmEnabled"), ("Get-VMDvdDrive", "DvdDrives")])
 def test_plan_has_the_unknowns_of_its_request(query: str, key: str) -> None:
     cluster = cluster_of(with_failed_query(sound_inventory(), 0, query, key))

@@ -66,7 +66,7 @@ def seconds(count: int, begin: int = 0) -> Iterator[Frame]:
         yield Frame(moment, Pace(playing=True), samples=(sample(moment),))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_lazy_imports
 def test_the_first_window_does_not_wait_for_the_plotter() -> None:
     code = "import hvgui.gui.graphs.pages.metric_panels, hvgui.gui.features.migration.migrate.dialog, sys\n"
@@ -109,7 +109,7 @@ def test_panel_explains_why_it_is_empty_before_the_clock_starts(qtbot: QtBot, br
     assert panel.status.whole_text() == "No data yet. Press Play to start the simulation."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_the_span_is_chosen_once_for_all_panels(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     play(bridge, session, seconds(100))
@@ -214,7 +214,7 @@ def test_every_quantity_can_be_saved_as_a_table(qtbot: QtBot, tmp_path: Path, qu
     assert "Title,Cluster,1,2," in (tmp_path / "graph.csv").read_text(encoding="utf-8")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("ending", "begins"), [("png", b"\x89PNG"), ("svg", b"<?xml"), ("csv", b"\xef\xbb\xbfchart,line")]
 )

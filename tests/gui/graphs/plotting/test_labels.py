@@ -38,7 +38,7 @@ def assert_clear(chart: LiveChart, line: Line, count: int) -> None:
             assert not area.top() <= y <= area.bottom()
 
 
-@pytest.mark.quick_cases("0", "1")
+@pytest.mark.slow(but=["0", "1"])
 @pytest.mark.parametrize("seed", range(10))
 def test_labels_cover_no_curve_wherever_it_runs(qtbot, seed: int) -> None:
     chance = random.Random(seed)

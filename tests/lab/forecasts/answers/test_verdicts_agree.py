@@ -98,7 +98,7 @@ def _small(*sizes: tuple[int, int], nodes: int = 3) -> ClusterRecord:
     return small_record(tuple(small_vm(vm, node, gigabytes=size) for vm, (node, size) in enumerate(sizes)), nodes)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "node", "full"), [(MEDIUM, "HOST1", "HOST2"), (SMALL, "HV01", "HV03")])
 def test_forecast_what_if_and_overview_agree_on_a_drain(name: str, node: str, full: str) -> None:
     lab = Lab.sample(name)
@@ -138,7 +138,7 @@ def _worst_value(report: WhatIfReport) -> VerdictValue:
     return max(report.outcomes, key=badness_of).value
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_what_if_is_not_green_when_a_failure_overloads_a_node(capsys: pytest.CaptureFixture[str]) -> None:
     report = Lab.sample(SMALL).what_if(crashes_only=True)
     assert _worst_value(report) is VerdictValue.AT_A_PRICE
@@ -166,7 +166,7 @@ def test_failure_and_maintenance_report_intermediate_effects() -> None:
     assert any(one.forecast.startswith("While NODE1 is in maintenance") for one in maintenance.consequences.troubles)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_drains_of_two_nodes_are_forecast_together() -> None:
     world = new_world(_small((0, 14), (1, 14), (2, 14)), 1)
     drains = (DrainNode(NodeId(0)), DrainNode(NodeId(1)))
@@ -199,8 +199,7 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
     assert "could no longer sustain a node failure" in brief.text
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("small-business")
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [SMALL, MEDIUM])
 def test_best_node_has_the_most_stars(name: str) -> None:
     cluster = Cluster(sample(name))
@@ -218,7 +217,7 @@ def test_best_node_for_several_migrations_keeps_a_class_apart() -> None:
     assert HostRatings(lab.world.cluster).ranked(lab.world.cluster.vms[lab.vms["DC01"].id]) == [2, 1]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_does_not_work_against_the_cluster_balancer() -> None:
     lab = _drained(MEDIUM, "HOST1")
     lab.resume_node("HOST1")
@@ -276,7 +275,7 @@ def _with_obstacles(seed: int) -> ClusterRecord:
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_answers_without_simulation_match_what_if() -> None:
     answers = []
     for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(3)), sample(MEDIUM)):
@@ -294,7 +293,7 @@ def _not_sustained(cluster: Cluster) -> set[NodeId]:
     return {node.id for node in cluster.nodes.values() if node.is_up and spare.without((node.id,)).answer == "no"}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_host_rating_agrees_with_the_later_assessment_on_n_minus_1() -> None:
     costs = []
     for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(12))):
@@ -318,7 +317,7 @@ def test_host_rating_says_when_n_minus_1_was_not_checked(monkeypatch: pytest.Mon
     assert not any(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(12))
 def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: int) -> None:
     """Without a planned overcommitment, the platform's own limits on virtual processors decide."""
@@ -339,7 +338,7 @@ def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: in
             assert assess(Cluster(build_sized_lab(listed, one).record)).n_minus_1 == "yes"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_table_json_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     table = tmp_path / "vms.csv"
     table.write_text("Name,vCPU,Memory GB,Disk GB\nAPP,2,4,500\n")
@@ -351,7 +350,7 @@ def test_table_json_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pytest.C
         assert (told["assessment"]["rating"] == "good") is (answer == "yes")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:
     world = Lab.sample(MEDIUM).world
     plan = plan_balance(world, Wish(emptied=frozenset({NodeId(3)})))
@@ -366,7 +365,7 @@ def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:
     assert [one.reason for one in full.left_out] == ["no node that could host it has enough memory left"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_does_not_count_on_the_node_that_it_empties_in_a_failure() -> None:
     plan = plan_balance(Lab.sample("small-business-2").world, Wish(emptied=frozenset({NodeId(2)})))
     assert [row.covered_after for row in plan.nodes] == [False, False, True]
@@ -382,7 +381,7 @@ def test_n_minus_1_is_unknown_rather_than_slow(monkeypatch: pytest.MonkeyPatch) 
     assert lab.what_if(crashes_only=True).assessment.n_minus_1 == "no"
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_8000_vms_are_assessed_without_placing_any(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(n_minus_1, "MAX_PLACED", 0)
     assert assess(Cluster(sample("todays-maximum"))).n_minus_1 == "yes"
@@ -416,7 +415,7 @@ def test_every_kind_of_broken_rule_is_found(kind: AffinityKind) -> None:
         assert all(one.sentence.endswith("rule {pair} [a|b].") for one in broken)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
     record = _small((0, 2), (1, 2))
     lab = Lab(replace(record, sans=(replace(record.sans[0], is_pool=True),)))
@@ -448,7 +447,7 @@ def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
     ]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_node_without_the_vm_network_does_not_count_as_spare_capacity(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -471,7 +470,7 @@ def test_node_without_the_vm_network_does_not_count_as_spare_capacity(
     assert "6 VMs on NODE2 have no network" in [one.title for one in lab.assess().troubles]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_without_the_network_of_a_vm_is_rated_last() -> None:
     lab = Lab.sample(MEDIUM)
     lab.ask("cut-link", node="HOST1", network="Client")
@@ -511,7 +510,7 @@ def test_what_if_lists_every_current_problem() -> None:
     assert any("DC01 and DC02 run together" in one for one in report.main_warnings)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_no_verdict_promises_n_minus_1_while_the_memory_of_a_vm_is_unknown(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -606,7 +605,7 @@ def test_plan_has_no_migration_across_a_partition() -> None:
     assert not lab.balance_plan().moves
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_plan_forecasts_an_uncompressed_migration_from_a_busy_node() -> None:
     lab = _drained(MEDIUM, "HOST1")
     lab.resume_node("HOST1")

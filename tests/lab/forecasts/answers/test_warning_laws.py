@@ -92,7 +92,7 @@ def test_job_near_a_margin(kind: str) -> None:
     assert list(_list_breaches(case.lab.forecast(job.request, **job.values))) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_any_job_in_a_tight_lab(seed: int) -> None:
     dice = Random(seed)
@@ -100,7 +100,7 @@ def test_any_job_in_a_tight_lab(seed: int) -> None:
     assert _list_breaches_in(lab, dice, [*_OFTEN_WARNED, *_OTHER_KINDS[seed % 4 :: 4]]) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("sample", ["article-lab-4", "small-business-2", "hyperconverged-2", "inherited-cluster"])
 def test_any_job_on_a_sample(sample: str) -> None:
     dice = Random(sample)

@@ -67,7 +67,7 @@ def at_speed(route: MigrationRoute, gigabits: float) -> MigrationConditions:
     return replace(route.real, link_bytes_per_second=gigabits * GIGABIT)
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(12))
 def test_experiment_equals_ordinary_forecast_after_its_requests(seed: int) -> None:
     chance = random.Random(seed)
@@ -97,7 +97,7 @@ def test_experiment_equals_ordinary_forecast_after_its_requests(seed: int) -> No
     assert (trial.notice is Notice.YES) == bool(forecast(world, migration, is_whole=False).harm.vms)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_slower_network_lengthens_the_blackout_until_clients_notice() -> None:
     world = lab("medium-business-6")
     route = route_of(world, "FILE01")
@@ -111,7 +111,7 @@ def test_slower_network_lengthens_the_blackout_until_clients_notice() -> None:
     assert fast.trial.is_limited_elsewhere
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_large_cluster_is_reduced_with_the_same_result(monkeypatch: pytest.MonkeyPatch) -> None:
     world = lab("medium-business-6")
     route = route_of(world, "FILE01")
@@ -124,7 +124,7 @@ def test_large_cluster_is_reduced_with_the_same_result(monkeypatch: pytest.Monke
     assert small.task.result == whole.task.result
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_multichannel_adds_no_network_that_happens_to_have_the_tried_speed() -> None:
     world = lab("medium-business-6")
     private = tuple(network.id for network in world.cluster.used_networks if not network.has_gateway)
@@ -171,7 +171,7 @@ def test_trials_are_handed_in_when_their_time_is_up() -> None:
     assert [result.conditions for result in results] == wanted[:2]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_tried_speed_ends_only_the_doubt_about_the_link(tmp_path) -> None:
     world = new_world(barely_read_record(tmp_path), 1)
     for migration in possible_migrations(world)[:4]:
@@ -185,7 +185,7 @@ def test_tried_speed_ends_only_the_doubt_about_the_link(tmp_path) -> None:
         assert (tried.trial.notice is Notice.UNKNOWN) == (real.trial.notice is Notice.UNKNOWN)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["article-lab", "hyperconverged"])
 def test_long_forecast_has_the_same_points_when_it_jumps_between_them(name: str, monkeypatch) -> None:
     monkeypatch.setattr(migration_trials, "_MAX_POINTS", 10)
@@ -202,7 +202,7 @@ def test_long_forecast_has_the_same_points_when_it_jumps_between_them(name: str,
     assert np.array_equal(jumping.seconds, stepping.seconds)
 
 
-@pytest.mark.quick_cases("article-lab")
+@pytest.mark.slow(but=["article-lab"])
 @pytest.mark.parametrize("name", SAMPLES)
 def test_sent_rates_alone_are_those_of_a_whole_sample(name: str) -> None:
     world = lab(name)

@@ -81,7 +81,7 @@ node = "N1"
 """
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_scenario_runs_on_every_platform(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "night.toml"
     path.write_text(SCENARIO)
@@ -95,7 +95,7 @@ def test_a_scenario_runs_on_every_platform(tmp_path: Path, capsys: pytest.Captur
     assert next(line.split()[4] for line in lines if line.startswith("Windows Server 2012 R2")) == "1"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_comparison_says_what_happens_only_on_some_releases(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "night.toml"
     path.write_text(SCENARIO + '[[request]]\nat = "20s"\ndo = "set-preferred-site"\nsite = "North"\n')

@@ -23,6 +23,8 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from tests.harness.engine.tight_lab import tight_record
 
+pytestmark = pytest.mark.slow
+
 SAN = Device(DeviceKind.SAN)
 
 
@@ -36,7 +38,6 @@ def _world_and_route(san_speed: str = "400MB/s", device: Device = SAN) -> tuple[
     return world, WritingRoute(question, device, WritingConditions(speed_of(world.cluster, device)), has_tracks=True)
 
 
-@pytest.mark.extended
 def test_mean_latency_above_slow_warns_although_the_low_estimate_is_below() -> None:
     world, route = _world_and_route()
 
@@ -48,7 +49,6 @@ def test_mean_latency_above_slow_warns_although_the_low_estimate_is_below() -> N
     assert tried.slow_disks.vm_count == tried.storage_loads[0].worst.slowed_vm_bits.bit_count() == 26
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("megabytes", [60, 300, 500, 2000])
 def test_forecast_and_track_are_those_of_a_lab_with_that_speed(megabytes: int) -> None:
     world, route = _world_and_route()
@@ -64,7 +64,6 @@ def test_forecast_and_track_are_those_of_a_lab_with_that_speed(megabytes: int) -
     assert try_speeds(world, route, [conditions]) == (tried.trial,)
 
 
-@pytest.mark.thorough
 def test_san_takes_over_the_limit_from_a_path_that_gets_faster() -> None:
     world, route = _world_and_route(device=Device(DeviceKind.PATH))
 
@@ -74,7 +73,6 @@ def test_san_takes_over_the_limit_from_a_path_that_gets_faster() -> None:
     assert fast.preview.routes.typical.limit.device == SAN
 
 
-@pytest.mark.thorough
 def test_pool_is_tried_although_no_request_sets_its_speed() -> None:
     world = new_world(sample("hyperconverged"), 1)
     vm = next(vm for vm in world.cluster.vms.values() if vm.is_running)

@@ -28,7 +28,7 @@ def _brief(record: ClusterRecord, node: int = 0) -> Brief:
     return brief
 
 
-@pytest.mark.quick_cases("HV05-EXCH02-but EXCH02 will be stopped to make room.")
+@pytest.mark.slow(but=["HV05-EXCH02-but EXCH02 will be stopped to make room."])
 @pytest.mark.parametrize(
     ("node", "offline", "words"),
     [

@@ -104,7 +104,7 @@ def test_failback_after_a_drain_that_was_only_read_is_in_doubt(tmp_path: Path) -
     assert "drain-not-seen" in codes_of(lab.forecast("resume-node", node=first.name, failback=True))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_start_of_a_partner_is_green_although_a_failure_could_then_join_them() -> None:
     lab = Lab.sample("small-business-2")
     lab.ask("shut-down", vm="DC02")

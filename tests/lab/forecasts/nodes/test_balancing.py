@@ -28,7 +28,7 @@ def session(tmp_path: Path) -> Iterator[Session]:
     session.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_session_plan_matches_the_plan_of_its_world(session: Session) -> None:
     session.start()
     world = new_world(sample("small-business"), seed=7)
@@ -39,7 +39,7 @@ def test_session_plan_matches_the_plan_of_its_world(session: Session) -> None:
         assert session.plan(wish, loads).result(PATIENCE_SECONDS) == plan_balance(world, wish, loads)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_plan_uses_the_present_state_and_changes_nothing(session: Session) -> None:
     session.start()
     first = session.plan(Wish(emptied=frozenset({NodeId(0)}))).result(PATIENCE_SECONDS)

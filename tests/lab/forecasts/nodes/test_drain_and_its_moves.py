@@ -40,7 +40,7 @@ def test_empty_list_of_disks_leaves_every_kind_of_move_unknown_unless_it_was_rea
     assert not verdicts.doubts_on(Failure((TARGET,)))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("fact", all_facts(), ids=str)
 def test_drain_is_never_greener_than_its_move(fact: Fact) -> None:
     for value in (ABSENT, *fact.bad_values()):

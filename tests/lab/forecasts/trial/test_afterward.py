@@ -64,7 +64,7 @@ def test_start_that_ends_failover_is_amber_and_says_so_once() -> None:
     assert str(forecast).count("sustain a node failure") == 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copy_that_fits_after_a_failure_is_green_with_three_check_marks() -> None:
     forecast = two_full_nodes().forecast("clone-vm", vm="WEB", name="WEB2", then_start=True, generalised=True)
 
@@ -171,7 +171,7 @@ def test_guests_that_take_turns_do_not_warn() -> None:
     assert row_of(lab.forecast("live-migrate", vm="NIGHT", to="A"))[MEMORY].rating is Rating.GOOD
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_larger_buffer_that_starves_neighbors_warns_in_the_check_and_in_the_row() -> None:
     demands_gb = {"APP": 16, "SQL": 20, "WEB": 16}
     lab = lab_of(nodes_of("AB") + "".join(dynamic_vm(name, "A", need, need) for name, need in demands_gb.items()))
@@ -254,7 +254,7 @@ def _days_for(lab, free_gb: float) -> float:
     return (free_gb - 0.03 * lab.volumes["Volume1"].size_bytes / GIB) / GB_A_DAY
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("gigabytes", "rating"), [(40, Rating.GOOD), (60, Rating.WARNING), (150, Rating.WARNING)])
 def test_fixed_disk_warns_once_it_takes_a_quarter_of_the_time(gigabytes: int, rating: Rating) -> None:
     lab = filling_volume(free_gb=200)
@@ -266,7 +266,7 @@ def test_fixed_disk_warns_once_it_takes_a_quarter_of_the_time(gigabytes: int, ra
     assert answer.before == pytest.approx(_days_for(lab, 200), rel=0.01)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_warning_on_space_names_the_vm_that_pauses_and_promises_nothing_to_others() -> None:
     forecast = filling_volume(free_gb=200).forecast("add-disks", **fixed_disk(150))
 
@@ -275,7 +275,7 @@ def test_warning_on_space_names_the_vm_that_pauses_and_promises_nothing_to_other
     assert "shouldn't notice" not in forecast.brief.text
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_expanded_disk_shortens_the_time_that_is_left() -> None:
     lab = filling_volume(free_gb=200)
     lab.ask("turn-off", vm="APP")
@@ -294,7 +294,7 @@ def test_more_memory_takes_space_for_its_file() -> None:
     assert (answer.warns, answer.after) == (True, pytest.approx(_days_for(lab, 10), rel=0.01))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_volume_that_still_lasts_two_months_gets_a_check_mark() -> None:
     lab = filling_volume(free_gb=3000)
 
@@ -337,7 +337,7 @@ def test_known_no_warns_after_a_doubt_and_a_doubt_does_not_cure_it(tmp_path: Pat
     assert judge_again([answer], lab.world.cluster) == (answer,)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_growth_that_was_not_read_gets_no_check_mark_and_no_color() -> None:
     lab = Lab.inventory("resources/samples/one-host.json")
     vm = next(vm for vm in lab.vms if vm.is_running and vm.generation == 2)
@@ -349,7 +349,7 @@ def test_growth_that_was_not_read_gets_no_check_mark_and_no_color() -> None:
     assert forecast.brief.code != SPACE.value
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("then_start", "left"), [(False, "30 GB"), (True, "22 GB")])
 def test_space_that_a_copy_leaves_counts_its_memory_file(then_start: bool, left: str, tmp_path: Path) -> None:
     # APP has 120 GB of disk files and 8 GB of memory.

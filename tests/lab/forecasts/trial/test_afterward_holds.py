@@ -10,6 +10,8 @@ from tests.harness.answers.afterward_law import Agreement, compare_with_lab
 from tests.harness.answers.tight_cases import KINDS
 from tests.harness.long_form import short_or_long
 
+pytestmark = pytest.mark.slow
+
 _CASES = [
     pytest.param(kind, seed, id=f"{kind}-{seed}")
     for kind in KINDS
@@ -17,8 +19,6 @@ _CASES = [
 ]
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("sites-3", "failover-1", "storage-6", "processors-series-0", "space-0")
 @pytest.mark.parametrize(("kind", "seed"), _CASES)
 def test_job_warns_exactly_if_it_then_does_harm(kind: str, seed: int) -> None:
     comparisons = compare_with_lab(kind, seed)
@@ -26,7 +26,6 @@ def test_job_warns_exactly_if_it_then_does_harm(kind: str, seed: int) -> None:
     assert [comparison for comparison in comparisons if comparison.agreement.is_wrong] == []
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("kind", "seed", "question"),
     [

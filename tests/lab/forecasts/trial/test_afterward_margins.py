@@ -97,7 +97,7 @@ def with_a_pinned_vm_on_each_node(folder: Path, pinned_percent: int = 1) -> Lab:
     return lab
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pinned_vms_hide_no_overload_after_a_failure(tmp_path: Path) -> None:
     lab = with_a_pinned_vm_on_each_node(tmp_path)
 
@@ -119,7 +119,7 @@ def test_pinned_vms_hide_no_overload_after_a_failure(tmp_path: Path) -> None:
     assert not judge_again([answer], lab.world.cluster)[0].warns
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("percent", "warns"), [(10, False), (20, True)])
 def test_pinned_vm_hides_no_node_that_a_failure_overloads(tmp_path: Path, percent: int, warns: bool) -> None:
     vm, week = measured_inventories.vm, measured_inventories.week
@@ -183,7 +183,7 @@ def test_pinned_vm_hides_no_vms_that_a_failure_stops_for_room(pinned_to: str) ->
     assert large.brief.rating is Rating.WARNING
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_that_waits_for_a_node_hides_no_later_loss_of_failover() -> None:
     lab = lab_of(nodes_of("ABCD", 64, "2012 R2") + static_vm("PINNED", "D", 2) + static_vm("SQL", "B", 40))
     lab.ask("set-owners", vm="PINNED", possible_owners=["D"])
@@ -226,7 +226,7 @@ def test_old_lack_of_room_hides_no_larger_one(max_vms_counted: int, monkeypatch:
     assert "6 VMs stay offline, instead of 2." in answer.forecast
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_disk_that_takes_the_space_for_a_restart_ends_failover() -> None:
     big = (
         'memory = { dynamic = true, startup = "96 GB", minimum = "4 GB", maximum = "128 GB" }\nload = { memory = 0.1 }'
@@ -264,7 +264,7 @@ def test_vm_that_ends_the_failover_of_a_site_warns() -> None:
 # Memory
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_small_migrations_add_up_without_nagging() -> None:
     """Three guests need 51 of 62 GB, so the sixth VM of 2 GB begins to take from them."""
     vms = "".join(dynamic_vm(f"APP{number}", "A", 5, 17) for number in range(3))
@@ -405,7 +405,7 @@ def test_best_first_avoids_the_volume_whose_storage_cannot_carry_the_vm() -> Non
 # Space
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_disk_that_keeps_a_stopped_vm_from_starting_names_it() -> None:
     lab = stopped_mail_server()
     assert lab.forecast("add-disks", **fixed_disk("FILES", 30)).brief.rating is Rating.GOOD
@@ -435,7 +435,7 @@ def test_space_is_only_as_before_if_the_job_takes_none() -> None:
     assert answer_on(lab.forecast("add-disks", **fixed_disk("APP", 5)), SPACE).short_text == "Volume1 lasts 2 days"
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_picture_of_space_ends_where_the_volume_is_full() -> None:
     answer = answer_on(filling_volume(free_gb=200).forecast("add-disks", **fixed_disk("APP", 150)), SPACE)
 
@@ -459,7 +459,7 @@ def copy_under_way() -> Lab:
     return lab
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copy_that_is_still_running_counts_as_done_on_both_sides() -> None:
     lab = copy_under_way()
 

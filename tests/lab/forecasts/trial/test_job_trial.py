@@ -61,7 +61,7 @@ def test_failure_does_not_answer_for_a_volume_that_fills_up_anyway():
     assert ([entry.vm for entry in harm.anyway], harm.has_lasting_vms) == ([WRITER], False)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pause_during_a_long_job_does_not_color_it_either():
     disk = NewDisk(DiskKind.FIXED, "large", 200 * GIB, volume=VolumeId(0))
     found = _forecast(AddDisks(VmId(2), (disk,)))

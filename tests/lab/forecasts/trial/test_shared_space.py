@@ -40,7 +40,7 @@ def test_two_moves_have_one_warning_with_both_memory_files(present_gib, code, te
     assert text in warning.message.replace("\N{NO-BREAK SPACE}", " ")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("other_count", [1, 2])
 @pytest.mark.parametrize(("present_gib", "warns"), [(690, False), (760, True)])
 def test_second_copy_of_a_file_that_stays_on_its_volume_does_not_last(present_gib, warns, other_count):
@@ -66,7 +66,7 @@ def _warned_left_bytes(trial):
     return {warning.subject: warning.option.left_bytes for warning in warnings}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("then_start", [False, True])
 def test_copies_on_several_volumes_are_warned_of_with_what_each_volume_has_afterward(then_start):
     original = replace(guest_of(0, 20), state=VmState.OFF, assigned_bytes=0)

@@ -17,7 +17,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from tests.harness.real_cluster.patch_night import NightCluster
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 POLL_SECONDS = 45
 MOST_POLLS = 400
 NEVER_SECONDS = 1e6
@@ -155,9 +155,7 @@ class RandomNight:
         return [step for step in self.cluster.gate.steps if step.sent.title.startswith("Drain")]
 
 
-@pytest.mark.parametrize(
-    ("seed", "vm_count"), [(0, 52), (1, 52), (2, 52), pytest.param(3, 400, marks=pytest.mark.release)]
-)
+@pytest.mark.parametrize(("seed", "vm_count"), [(0, 52), (1, 52), (2, 52), (3, 400)])
 def test_night_offers_only_safe_steps_and_records_the_truth(tmp_path, seed: int, vm_count: int) -> None:
     cluster = NightCluster(tmp_path / "night.hvrec", harsh_record(vm_count))
     played = RandomNight(cluster, seed)

@@ -58,7 +58,7 @@ def states(listed) -> dict[str, ItemState]:
     return {condition.title: condition.state for condition in listed.conditions}
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> None:
     cluster = begin()
     first, second, _ = cluster.names
@@ -88,7 +88,7 @@ def test_node_is_done_after_its_restart_and_two_confirmations(begin: Begin) -> N
         assert recording.nights() == [cluster.night]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_stopped_service_is_no_restart_and_a_resume_without_one_is_not_done(begin: Begin) -> None:
     cluster = begin()
     cluster.simulated.apply(DrainNode(1))
@@ -103,7 +103,7 @@ def test_stopped_service_is_no_restart_and_a_resume_without_one_is_not_done(begi
     assert [turn.node for turn in cluster.night.coming] == [cluster.names[number] for number in (0, 2, 1)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[0]
@@ -120,7 +120,7 @@ def test_pending_restart_holds_a_node_that_was_said_to_need_none(begin: Begin) -
     assert cluster.turn(0).new_updates == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_without_the_updates_of_the_others_is_a_loose_end(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[1]
@@ -132,7 +132,7 @@ def test_node_without_the_updates_of_the_others_is_a_loose_end(begin: Begin) -> 
     assert loose_ends(cluster.night) == [f"{name} lacks KB9000001 and KB9000002, which another node got in this night."]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_night_is_found_again_with_its_vms_after_an_unseen_restart(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[0]
@@ -146,7 +146,7 @@ def test_night_is_found_again_with_its_vms_after_an_unseen_restart(begin: Begin)
     assert (cluster.turn(0).is_rough, len(cluster.night.unwatched)) == (True, 1)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_crash_of_a_waiting_node_is_not_its_turn(begin: Begin) -> None:
     cluster = begin()
     cluster.simulated.apply(CrashNode(2))
@@ -165,7 +165,7 @@ def test_no_drain_is_offered_while_cluster_aware_updating_runs(begin: Begin) -> 
     assert "Cluster-Aware Updating" in cluster.guidance.step.why_not
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_late_node_missed_window_and_stopped_vm_have_one_alarm_each(begin: Begin) -> None:
     # The plan takes 66 minutes. A drained node is late 17.5 minutes into its 10 for the updates.
     cluster = begin(window_minutes=70)
@@ -191,7 +191,7 @@ def test_pool_is_only_repaired_after_two_readings_a_minute_apart_without_a_gap()
     assert repaired_after_reading_at(200, follows_gap=True) is None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_next_drain_waits_for_two_healthy_readings_after_the_repair(begin: Begin) -> None:
     cluster = begin(record_of("direct"))
     cluster.patch(0)
@@ -201,7 +201,7 @@ def test_next_drain_waits_for_two_healthy_readings_after_the_repair(begin: Begin
     assert not cluster.guidance.step.why_not
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_2016_needs_a_command_before_the_restart_and_another_before_the_return(begin: Begin) -> None:
     cluster = begin(record_of("direct", "2016"))
     name = cluster.names[0]
@@ -219,7 +219,7 @@ def test_2016_needs_a_command_before_the_restart_and_another_before_the_return(b
     assert commands() == [DisableStorageMaintenance(0)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_night_that_ends_early_leaves_a_report_times_and_a_line_for_the_morning(begin: Begin) -> None:
     cluster = begin()
     first, second, _ = cluster.names
@@ -255,7 +255,7 @@ def texts_of(proposal) -> str:
     return " ".join(remark.text for remark in proposal.news)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_path_that_another_node_loses_during_the_updates_is_found_unasked(begin: Begin) -> None:
     cluster = begin()
     cluster.drain(0)
@@ -265,7 +265,7 @@ def test_path_that_another_node_loses_during_the_updates_is_found_unasked(begin:
     assert (instruction.sentence, instruction.rating) == (f"Don't restart {cluster.names[0]} yet", Rating.WARNING)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("was_down_before", [False, True])
 def test_node_without_a_network_is_resumed_without_its_vms(begin: Begin, *, was_down_before: bool) -> None:
     record = record_of()
@@ -289,7 +289,7 @@ def test_node_without_a_network_is_resumed_without_its_vms(begin: Begin, *, was_
     cluster.until_phase(0, TurnPhase.DONE)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_whose_hyper_v_is_silent_is_not_due_but_can_be_resumed(begin: Begin) -> None:
     cluster = begin()
     name = cluster.names[0]
@@ -303,7 +303,7 @@ def test_node_whose_hyper_v_is_silent_is_not_due_but_can_be_resumed(begin: Begin
     assert cluster.settle().state is RealStepState.DONE
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_that_was_stopped_for_a_restart_makes_the_next_drain_amber(begin: Begin) -> None:
     record = record_of()
     vm = next(vm for vm in record.vms if vm.owner == 0)

@@ -63,7 +63,7 @@ def deletion(carried):
     return DeleteSnapshot(1, carried.cluster.vms[1].snapshots[0].id)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_each_unreadable_vm_needs_its_own_box(connect):
     carried = connect(with_unopened_disks(3, 4), TakeSnapshot(1, "Old"))
     with pytest.raises(UnacceptedObstaclesError) as refusal:
@@ -80,7 +80,7 @@ def test_each_unreadable_vm_needs_its_own_box(connect):
     ]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_node_that_falls_silent_after_the_confirmation_is_not_accepted(connect):
     carried = connect(small_record(), TakeSnapshot(1, "Old"))
     proposal = carried.prepare(deletion(carried))
@@ -91,13 +91,13 @@ def test_node_that_falls_silent_after_the_confirmation_is_not_accepted(connect):
     assert not carried.applied
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_file_that_is_gone_needs_no_box(connect):
     carried = connect(with_unopened_disks(3, exists=False), TakeSnapshot(1, "Old"))
     assert carried.prepare(deletion(carried)).accepted == ()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_unreadable_vm_only_warns_a_move_and_is_nothing_to_a_rename(connect):
     carried = connect(with_unopened_disks(3), TakeSnapshot(1, "Old"))
     target = next(volume for volume in carried.cluster.volumes if volume != carried.cluster.vms[1].disks[0].volume)
@@ -106,7 +106,7 @@ def test_unreadable_vm_only_warns_a_move_and_is_nothing_to_a_rename(connect):
     assert not carried.prepare(RenameVm(1, "New")).news
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_weak_drive_can_be_accepted(connect):
     carried = connect(with_first_drive(warning="Predictive Failure"))
     with pytest.raises(UnacceptedObstaclesError):
@@ -115,7 +115,7 @@ def test_weak_drive_can_be_accepted(connect):
     assert carried.applied == [DrainNode(1)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_failed_drive_has_no_box(connect):
     carried = connect(with_first_drive(state=DriveState.FAILED))
     with pytest.raises(LabError) as refusal:

@@ -20,7 +20,7 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 ESTIMATE = "It may slow down other VMs."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_running_jobs_are_named_and_the_measured_wait_beats_the_estimate(tmp_path):
     record = practice_record()
     vms = tuple(vm for vm in record.vms if vm.name in ("DC01", "DC02", "WEB01", "WEB02"))

@@ -186,7 +186,7 @@ def test_row_says_what_was_not_read_of_the_vm(name, query, step, subject):
     assert [change.now for change in propose(inventory, step).changes if change.subject is subject] == ["Not read"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_sequence_has_one_difference_for_each_vm_in_its_order():
     steps = [step for vm in (1, 0) for step in Restart(vm, [SetProcessors(vm, 3)]).steps]
     first, second = propose(make_host(), *steps).differences

@@ -52,7 +52,7 @@ def test_only_a_successful_start_of_the_copy_itself_ends_the_warning(event, warn
     assert any(warnings) is warns
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_warns_in_a_network_until_it_has_run_even_under_another_name(tmp_path, monkeypatch):
     carried = CarriedCluster(tmp_path / "cluster.hvrec")
 

@@ -69,7 +69,7 @@ def test_a_vm_without_an_id_is_not_taken_for_the_own_one_on_a_physical_computer(
     assert not any(own_vm_problems([RevertVm(OWN)], cluster))
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_gate_refuses_and_warns(tmp_path):
     simulated = SimulatedCluster(RECORD)
     simulated.apply(TakeSnapshot(OWN, "Base"))

@@ -50,7 +50,7 @@ def test_script_names_the_cluster_with_its_domain_and_has_the_commands_that_are_
     assert "RequiredVersion" not in proposal.script
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_goal_has_only_the_new_disk_or_the_folder_of_the_copy(proposed):
     proposal = proposed("add disk")
     (path,) = proposal.goal.paths
@@ -62,7 +62,7 @@ def test_goal_has_only_the_new_disk_or_the_folder_of_the_copy(proposed):
     assert goal.settings.endswith(",true]"), "It's only complete once it has started."
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_commands_for_the_record_name_the_export(proposed):
     proposal = proposed("import")
     first = proposal.commands.splitlines()[0]
@@ -101,7 +101,7 @@ def test_way_back_says_which_memory_settings_of_a_running_vm_are_final(proposed,
     assert proposal.way_back.startswith(way_back)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_nothing_is_proposed_without_a_successful_forecast_or_an_answer_to_each_question(proposed):
     with pytest.raises(LabError, match="the forecast isn't a success"):
         proposed(LiveMigrate(1, 0))
@@ -129,7 +129,7 @@ def test_nothing_is_proposed_if_the_runbook_comes_to_do_something_else(proposed,
         proposed("shut down")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_pasted_commands_name_the_cluster_and_the_id_and_have_their_answers(proposed):
     migration = proposed("live migrate", domain="corp.example")
     assert "\n    $Cluster = 'PRACTICE.corp.example'\n" in migration.pasted
@@ -140,7 +140,7 @@ def test_pasted_commands_name_the_cluster_and_the_id_and_have_their_answers(prop
     assert "Read-Host" not in copying
 
 
-@pytest.mark.quick_cases("drain", "memory")
+@pytest.mark.slow(but=["drain", "memory"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_real_step_has_the_guards_of_a_copy_and_its_own_copy_has_all_that_it_sends(kind, tmp_path):
     carried = CarriedCluster(tmp_path / "cluster.hvrec")

@@ -61,7 +61,7 @@ def _copy_on_host(cluster):
     return CloneVm(next(vm.id for vm in cluster.vms.values() if vm.name == "WEB1"), "COPY1", _NEW_ID)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("is_host", [False, True])
 def test_copy_is_off_and_disconnected_and_the_original_is_unchanged(tmp_path, is_host):
     record = host_record(_host_whose_vms_always_start()) if is_host else twin_record()
@@ -79,7 +79,7 @@ def test_copy_is_off_and_disconnected_and_the_original_is_unchanged(tmp_path, is
     assert (vms[original.guid].state, vms[original.guid].automatic) == (VmState.RUNNING, original.automatic)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_gate_knows_the_commands_for_every_vm_of_the_practice_cluster():
     cluster = Cluster(practice_record())
     requests = [replace(_COPY, vm=vm, to=None, volume=0, start_action=StartAction.NOTHING) for vm in cluster.vms]
@@ -89,7 +89,7 @@ def test_gate_knows_the_commands_for_every_vm_of_the_practice_cluster():
     assert [request.title(cluster) for request in refused] == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_that_is_off_gets_no_checkpoint(carried):
     off = next(vm for vm in carried.cluster.vms.values() if vm.state is VmState.OFF)
     assert "checkpoint" not in carried.prepare(replace(_COPY, vm=off.id)).change
@@ -120,7 +120,7 @@ def test_a_tenth_of_a_shared_volume_must_remain_beside_export_and_copy(spare_byt
     assert [problem.code for problem in objections(_COPY, _with_room(twin_record(), spare_bytes))] == codes
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_steps_on_the_original_and_on_the_same_name_wait_for_the_copy(carried):
     carried.send(carried.prepare(_COPY))
     carried.read(seconds=1)
@@ -134,7 +134,7 @@ def test_steps_on_the_original_and_on_the_same_name_wait_for_the_copy(carried):
     assert carried.prepare(TakeSnapshot(2, "Another VM")) is not None
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("flaw", ["starts with its host", "is connected", "is running"])
 def test_unfinished_copy_is_not_the_result(tmp_path, flaw):
     with _allowed(tmp_path, host_record(_host_whose_vms_always_start())) as carried:
@@ -182,7 +182,7 @@ _HARMFUL_SCRIPTS = {
 }
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("harm", _HARMFUL_SCRIPTS)
 def test_gate_refuses_a_script_that_removes_what_it_has_not_created(carried, monkeypatch, harm):
     write = import_and_clone.import_script
@@ -219,7 +219,7 @@ def _run(mocks, proposal, cluster, **quirks):
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("fails", ["", "Export-VM", "Import-VM", "Set-VM"])
 def test_script_removes_its_export_and_nothing_else(carried, mocks, fails):
     assert carried.simulated.apply(TakeSnapshot(1, "Earlier")).accepted
@@ -237,7 +237,7 @@ def test_script_removes_its_export_and_nothing_else(carried, mocks, fails):
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_script_sends_nothing_if_the_volume_has_filled_since_the_reading(carried, mocks):
     proposal = carried.prepare(_COPY)
     cluster = carried.simulated.world.cluster
@@ -248,7 +248,7 @@ def test_script_sends_nothing_if_the_volume_has_filled_since_the_reading(carried
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_script_copies_on_a_host_without_winrm(tmp_path):
     inventory = _host_whose_vms_always_start()
     with _allowed(tmp_path, host_record(inventory)) as carried:

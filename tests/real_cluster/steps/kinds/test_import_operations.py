@@ -9,7 +9,7 @@ from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.program import WHY_NOT
 from tests.harness.real_cluster.counted_import import EXPORT_FOLDER, run_import
 
-pytestmark = [pytest.mark.skipif(not PWSH, reason=WHY_NOT), pytest.mark.thorough]
+pytestmark = [pytest.mark.skipif(not PWSH, reason=WHY_NOT), pytest.mark.slow]
 
 
 @pytest.fixture(scope="module")

@@ -152,7 +152,7 @@ FATES = {
 }
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("move", [WHOLE, ONE_DISK], ids=["whole", "one disk"])
 @pytest.mark.parametrize("fate", FATES)
 def test_the_report_never_contradicts_the_cluster(begin, fate, move):
@@ -171,7 +171,7 @@ def test_the_report_never_contradicts_the_cluster(begin, fate, move):
         assert ("Unfinished copies may be left" in step.result) is not has_moved
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_lost_script_stays_a_failure_until_the_role_is_refreshed(begin):
     trial = begin()
     trial.confirm(WHOLE)
@@ -185,7 +185,7 @@ def test_a_lost_script_stays_a_failure_until_the_role_is_refreshed(begin):
         assert trial.gate.steps[0].has_open_failure is is_still_open
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_vm_without_a_role_needs_no_word_of_its_script(begin):
     trial = begin(replace(TWINS, vms=tuple(replace(vm, highly_available=vm is not VM) for vm in TWINS.vms)))
     trial.confirm(WHOLE)
@@ -193,7 +193,7 @@ def test_a_vm_without_a_role_needs_no_word_of_its_script(begin):
     assert (trial.end().state, trial.has_moved()) == (RealStepState.DONE, True)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("is_in_time", [True, False])
 def test_a_move_is_measured_and_can_be_canceled(begin, is_in_time):
     trial = begin()
@@ -222,7 +222,7 @@ def evidence_with(trial, goal, **changes):
     return kind_of(goal).evidence(goal, trial.carried.session.follower.last.reading, replace(configuration, vms=vms))
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_every_file_has_to_be_below_its_new_folder_wherever_hyper_v_puts_it(begin):
     trial = begin(first=(TakeSnapshot(VM.id, "Before"),))
     goal = trial.carried.prepare(WHOLE).goal
@@ -241,7 +241,7 @@ def test_every_file_has_to_be_below_its_new_folder_wherever_hyper_v_puts_it(begi
         assert evidence_with(trial, goal, **(whole | left)) is StepEvidence.NOT_REACHED
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_node_that_hides_its_jobs_settles_no_move(begin):
     trial = begin()
     goal = trial.carried.prepare(WHOLE).goal
@@ -281,7 +281,7 @@ def test_a_fix_sends_its_moves_first_and_only_those_that_a_confirmation_accepts(
     assert "being backed up" in why_not_together(moves[:3], cluster)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_vm_on_a_base_image_only_moves_in_parts():
     cluster = Cluster(practice_record())
     vm = next(vm for vm in cluster.vms.values() if vm.name == "TEST04")
@@ -292,7 +292,7 @@ def test_a_vm_on_a_base_image_only_moves_in_parts():
     assert codes_of(replace(whole, only=proposed), cluster) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_proposal_that_empties_a_volume_only_has_moves_that_a_confirmation_accepts():
     cluster = Cluster(practice_record())
     by_name = {vm.name: vm for vm in cluster.vms.values()}
@@ -305,7 +305,7 @@ def test_proposal_that_empties_a_volume_only_has_moves_that_a_confirmation_accep
     assert {move.vm for move in in_lab} - {move.vm for move in real} == {backed_up.id}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_moves_of_other_people_count_toward_the_limit_and_own_ones_go_one_at_a_time(begin):
     neighbor = next(vm for vm in TWINS.vms if vm.owner == VM.owner and vm is not VM)
     other_move = MoveStorage(neighbor.id, 1 - neighbor.disks[0].volume)
@@ -320,7 +320,7 @@ def test_moves_of_other_people_count_toward_the_limit_and_own_ones_go_one_at_a_t
         trial.carried.prepare(WHOLE)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("failing", [None, 2])
 def test_a_series_sends_one_move_at_a_time_and_ends_at_the_first_failure(begin, failing):
     trial = begin(practice_record())
@@ -373,7 +373,7 @@ def list_quirks(script):
     yield {"crashesInMove": True}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @in_powershell
 @pytest.mark.parametrize("move", [WHOLE, ONE_DISK], ids=["whole", "one disk"])
 def test_no_fault_loses_a_file_or_lets_the_script_report_success(begin, mocks, move):
@@ -394,7 +394,7 @@ def test_no_fault_loses_a_file_or_lets_the_script_report_success(begin, mocks, m
             assert (has_moved, commands) == (False, []), quirks
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @in_powershell
 def test_script_leaves_a_vm_whose_base_image_no_reading_has_shown(begin, mocks):
     trial = begin()
@@ -404,7 +404,7 @@ def test_script_leaves_a_vm_whose_base_image_no_reading_has_shown(begin, mocks):
     assert (result.end, commands, "builds on" in result.error) == (ScriptEnd.REFUSED, [], True)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @in_powershell
 def test_script_cancels_only_the_job_of_its_vm(begin, mocks):
     trial = begin()
@@ -418,7 +418,7 @@ def test_script_cancels_only_the_job_of_its_vm(begin, mocks):
     assert run_script(mocks, trial, proposal, storageMoves=moves[:1])[1] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @in_powershell
 def test_a_single_host_moves_files_without_winrm(begin, mocks):
     host = host_record(json.loads(json.dumps(server()).replace("millbrook.example", "site.invalid")))

@@ -140,7 +140,7 @@ def create(carried: CarriedCluster, **changes):
     return step
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_vm_on_the_image_of_the_practice_cluster_is_created_off(connect):
     carried = connect(practice_record())
     (image,) = carried.cluster.detached_disks.values()
@@ -155,7 +155,7 @@ def test_vm_on_the_image_of_the_practice_cluster_is_created_off(connect):
         carried.prepare(wish(carried.cluster, guid=GUID.replace("1", "7")), {})
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_no_command_after_new_vm_finds_the_vm_by_its_name(connect):
     carried = connect(twin_record())
     proposal = carried.prepare(wish(carried.cluster), {})
@@ -175,7 +175,7 @@ def test_vm_of_the_same_name_is_not_the_new_one_when_its_disk_is_elsewhere(conne
     assert find_new_vm(goal, [namesake, new]) is new
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_processor_settings_are_missing_when_only_compatibility_is(connect):
     carried = connect(twin_record())
     request = wish(carried.cluster, vcpus=1)
@@ -200,7 +200,7 @@ def test_vm_that_starts_or_has_no_disk_stays_a_runbook(changes):
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_script_makes_the_vm_and_never_a_second_one(connect, mocks):
     carried = connect(twin_record(), mocks)
     assert create(carried).state is RealStepState.DONE
@@ -211,7 +211,7 @@ def test_script_makes_the_vm_and_never_a_second_one(connect, mocks):
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_second_try_sends_nothing_when_the_first_has_left_its_disk(connect, mocks):
     carried = connect(twin_record(), mocks, fails="New-VM")
     assert create(carried).state is RealStepState.FAILED
@@ -229,7 +229,7 @@ STOPS = {
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("stop", STOPS)
 def test_report_of_a_stopped_script_agrees_with_the_mock_and_its_offer_finishes_the_vm(connect, mocks, stop):
     carried = connect(twin_record(), mocks, **STOPS[stop])
@@ -267,7 +267,7 @@ def test_report_of_a_stopped_script_agrees_with_the_mock_and_its_offer_finishes_
 
 
 @needs_powershell
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("quirks", "state"),
     [
@@ -326,7 +326,7 @@ def list_offered(carried):
     return None if unfinished is None else [type(request) for request in unfinished.requests]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_finish_leaves_alone_what_was_changed_since_and_then_closes_the_failure(half_made):
     vm = newest_vm(half_made).id
     work_on(half_made, SetAdapter(vm, vlan=0), SetMemory(vm, MemorySettings(3 * GIB)), RenameVm(vm, "Other"))
@@ -338,7 +338,7 @@ def test_finish_leaves_alone_what_was_changed_since_and_then_closes_the_failure(
     assert not half_made.gate.steps[0].has_open_failure
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_finish_is_not_offered_for_a_later_vm_of_the_same_name(half_made):
     work_on(half_made, DeleteVm(newest_vm(half_made).id, delete_files=True))
     create_without_role(half_made, replace(wish(half_made.cluster), guid=f"abcdef00{GUID[8:]}"))

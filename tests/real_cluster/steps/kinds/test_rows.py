@@ -161,8 +161,7 @@ REFRESHING = (Kind.MEMORY, Kind.PROCESSORS, Kind.ADAPTER, Kind.ADD_ADAPTER, Kind
 REFRESHING += (Kind.REVERT, Kind.APPLY_CHECKPOINT)
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("revert")
+@pytest.mark.slow
 @pytest.mark.parametrize("code", [kind.value for kind in CASES])
 def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
     kind = Kind(code)
@@ -187,7 +186,7 @@ def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
     assert trial.windows.sent == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", LOSING)
 def test_nothing_is_lost_with_the_second_box_clear(begin, kind):
     trial = begin(kind)
@@ -254,7 +253,7 @@ def test_a_reset_that_no_uptime_could_show_isnt_sent(begin):
         trial.carried.prepare(trial.request)
 
 
-@pytest.mark.quick_cases("*RESET")
+@pytest.mark.slow(but=["*RESET"])
 @pytest.mark.parametrize("kind", [kind for kind in LOSING if kind is not Kind.REMOVE_ADAPTER])  # Its VM is off.
 def test_nothing_is_lost_after_a_colleague_has_reset_the_vm(begin, kind):
     trial = begin(kind)
@@ -266,8 +265,7 @@ def test_nothing_is_lost_after_a_colleague_has_reset_the_vm(begin, kind):
     assert trial.windows.sent == []
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("30")
+@pytest.mark.slow
 @pytest.mark.parametrize("isolated_seconds", [30, 200])
 def test_a_step_is_not_blamed_for_the_vms_of_an_isolated_node(begin, isolated_seconds):
     trial = begin(Kind.EJECT_ISO)
@@ -302,7 +300,7 @@ def test_backups_checkpoint_as_the_base_warns_in_a_lab_and_stops_a_real_apply(be
         assert [problem.code for problem in objections(request, cluster)] == ["backup-base"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_return_to_a_checkpoint_warns_of_whom_else_it_concerns(begin):
     trial = begin(Kind.REVERT)
     vm = trial.vm
@@ -319,7 +317,7 @@ def test_return_to_a_checkpoint_warns_of_whom_else_it_concerns(begin):
     assert warnings() == ["resynchronized"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_subtree_is_named_whole_and_kept_if_a_backup_owns_a_part(begin):
     kind, case = VARIANTS["delete a branch"]
     trial = begin(kind, case=case)
@@ -331,7 +329,7 @@ def test_subtree_is_named_whole_and_kept_if_a_backup_owns_a_part(begin):
     assert [problem.code for problem in objections(trial.request, trial.carried.cluster)] == ["foreign-checkpoint"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_subtree_is_not_done_if_only_its_root_is_gone(begin):
     kind, case = VARIANTS["delete a branch"]
     trial = begin(kind, case=case)
@@ -372,8 +370,7 @@ INTERRUPTIONS = {
 }
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("none", "read only", "colleague")
+@pytest.mark.slow
 @pytest.mark.parametrize("interruption", INTERRUPTIONS)
 def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, interruption):
     trial = begin(Kind.SHUT_DOWN)
@@ -399,7 +396,7 @@ def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, inte
         assert trial.carried.prepare(StartVm(1)).goal.kind is Kind.START
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("order", [1, -1])
 def test_several_checkpoints_are_deleted_with_one_confirmation(begin, order):
     trial = begin(Kind.DELETE_CHECKPOINT)
@@ -413,7 +410,7 @@ def test_several_checkpoints_are_deleted_with_one_confirmation(begin, order):
     assert trial.vm.snapshots == ()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", CASES)
 def test_every_row_runs_on_the_practice_cluster(begin, kind):
     record = practice_record()
@@ -430,7 +427,7 @@ def mocks(tmp_path_factory):
         yield cluster
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 @pytest.mark.parametrize(
     ("kind", "case", "is_host"),
@@ -479,7 +476,7 @@ def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind
     assert (result.end, commands) == (ScriptEnd.REFUSED, [])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 def test_script_leaves_an_adapter_that_has_become_a_trunk(begin, mocks):
     trial = begin(Kind.ADAPTER)
@@ -492,7 +489,7 @@ def test_script_leaves_an_adapter_that_has_become_a_trunk(begin, mocks):
     assert "is 'Trunk'" in ran.said
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_start_that_ruins_another_vm_needs_the_second_box(tmp_path):
     record, gold, kid = record_with_base_image_vm()
     carried = CarriedCluster(tmp_path / "a.hvrec", SteppedSource(SimulatedCluster(record)))

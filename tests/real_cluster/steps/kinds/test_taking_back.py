@@ -189,7 +189,7 @@ def run_script(mocks, request, first="", record=RECORD, **quirks):
     return mocks.run()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SURPRISES)
 def test_script_checks_it_all_itself(mocks, name):
     request, surprise, reason = SURPRISES[name]
@@ -198,7 +198,7 @@ def test_script_checks_it_all_itself(mocks, name):
     assert reason in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_retry_deletes_no_vm_that_has_got_a_role_again(mocks):
     new_role = f"{_VM}.role = $Real.vms[0].role.Clone(); {_VM}.role.Name, {_VM}.role.Id = 'DB01', [guid]::NewGuid()"
     run = run_script(mocks, DELETE, new_role, changed(highly_available=False))
@@ -206,7 +206,7 @@ def test_retry_deletes_no_vm_that_has_got_a_role_again(mocks):
     assert "The clustering of DB01" in run.said
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("has_error", [False, True])
 def test_delete_sends_two_commands_and_is_judged_by_the_list(mocks, has_error):
     run = run_script(mocks, DELETE, deletesWithError=has_error)
@@ -214,7 +214,7 @@ def test_delete_sends_two_commands_and_is_judged_by_the_list(mocks, has_error):
     assert {SYSTEM.path, DATA.path} <= mocks.state()["files"]["shared"].keys()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["remove beside replicated", "remove lost file"])
 def test_script_removes_what_the_confirmation_allows(mocks, name):
     missing = f"$Real.missingFiles = @('{DATA.path}')" if "lost" in name else ""
@@ -262,7 +262,7 @@ def connect(tmp_path):
         yield connected
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("deletes_vm", [False, True])
 def test_confirmation_and_journal_name_the_files_that_stay(connect, deletes_vm):
     carried, vm = connect()
@@ -280,7 +280,7 @@ def test_confirmation_and_journal_name_the_files_that_stay(connect, deletes_vm):
     assert {detached.disk.path for detached in carried.simulated.world.cluster.detached_disks.values()} == set(kept)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_tpm_needs_its_box(connect):
     carried, vm = connect(with_changed(FOLLOWED, TWO_DISKS.id, reported=GuestReport(has_tpm=True)))
     with pytest.raises(UnacceptedObstaclesError, match="recovery keys") as refusal:
@@ -289,7 +289,7 @@ def test_tpm_needs_its_box(connect):
     assert carried.settle().state is RealStepState.DONE
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_checkpoint_since_the_confirmation_stops_the_practice_cluster_too(connect):
     carried, vm = connect()
     proposal = carried.prepare(DeleteVm(vm.id))
@@ -300,7 +300,7 @@ def test_checkpoint_since_the_confirmation_stops_the_practice_cluster_too(connec
     assert not carried.applied
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_role_since_the_confirmation_stops_the_practice_cluster_too(connect):
     carried, vm = connect(with_changed(FOLLOWED, TWO_DISKS.id, highly_available=False))
     proposal = carried.prepare(DeleteVm(vm.id))
@@ -310,7 +310,7 @@ def test_role_since_the_confirmation_stops_the_practice_cluster_too(connect):
     assert not carried.applied
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_failure_names_the_lost_role_and_ends_when_it_is_back(connect):
     carried, vm = connect(with_changed(FOLLOWED, TWO_DISKS.id, priority=Priority.LOW), FailsAfterRole)
     carried.send(carried.prepare(DeleteVm(vm.id)))

@@ -81,8 +81,7 @@ def describe_news(proposal):
 # When a VM is up
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("True")
+@pytest.mark.slow
 @pytest.mark.parametrize("is_uptime_read", [True, False])
 def test_an_early_heartbeat_does_not_end_the_wait_for_the_boot(carried, is_uptime_read):
     carried.simulated.early_answerers = {FIRST_ID}
@@ -118,8 +117,7 @@ def test_a_step_of_an_earlier_release_still_tells_of_the_heartbeat_and_awaits_no
 # Which VMs are asked about
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("other")
+@pytest.mark.slow
 @pytest.mark.parametrize("booting", [SECOND, FIRST], ids=["other", "own"])
 def test_a_selected_vm_that_somebody_has_just_restarted_is_waited_for(carried, booting):
     carried.simulated.apply(ResetVm(booting.id))
@@ -130,8 +128,7 @@ def test_a_selected_vm_that_somebody_has_just_restarted_is_waited_for(carried, b
     assert list_named(answer.result(0)) == []
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("off")
+@pytest.mark.slow
 @pytest.mark.parametrize("trouble", ["off", "hangs", "silent node"])
 def test_a_selected_vm_that_is_not_coming_up_is_named_at_once_and_then_gone_without(carried, trouble):
     if trouble == "off":
@@ -147,7 +144,7 @@ def test_a_selected_vm_that_is_not_coming_up_is_named_at_once_and_then_gone_with
     assert carried.applied == [ShutDownVm(FIRST.id)]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_vm_that_is_neither_selected_nor_one_of_a_step_is_not_asked_about(carried):
     carried.simulated.apply(TurnOffVm(SECOND.id))
     proposal = ask(carried, FIRST).result(0)
@@ -155,7 +152,7 @@ def test_a_vm_that_is_neither_selected_nor_one_of_a_step_is_not_asked_about(carr
     assert describe_news(proposal) == f"When this is done, {FIRST.name} will be running."
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_vm_that_hvgui_has_restarted_is_no_longer_asked_about_once_it_was_up(carried):
     change_until_first_has_power(carried)
     carried.finish()
@@ -163,13 +160,13 @@ def test_a_vm_that_hvgui_has_restarted_is_no_longer_asked_about_once_it_was_up(c
     assert list_named(ask(carried, SECOND).result(0)) == []
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_vm_that_other_steps_are_about_to_stop_is_named(carried):
     carried.send(carried.prepare((ShutDownVm(RECORD.vms[1].id), ShutDownVm(SECOND.id))))
     assert list_named(ask(carried, FIRST).result(0)) == [SECOND]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_other_vms_are_asked_about_again_at_the_moment_of_sending(carried):
     proposal = ask(carried, FIRST, selected=[SECOND]).result(0)
     carried.simulated.apply(ResetVm(SECOND.id))
@@ -179,7 +176,7 @@ def test_the_other_vms_are_asked_about_again_at_the_moment_of_sending(carried):
     assert (carried.applied, carried.gate.sequences) == ([], ())
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_other_stops_never_wait(carried):
     change_until_first_has_power(carried)
     carried.send(carried.prepare(ShutDownVm(SECOND.id), selected_vms=[FIRST.id, SECOND.id]))
@@ -189,7 +186,7 @@ def test_other_stops_never_wait(carried):
 # The second try
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_vm_that_dies_while_booting_ends_the_sequence_at_once_and_comes_first_in_the_next(carried):
     change_until_first_has_power(carried, SECOND)
     carried.simulated.apply(TurnOffVm(FIRST.id))
@@ -209,8 +206,7 @@ def leave_first_off(carried, sent_count=1):
     return left
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("1-False-kinds0")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sent_count", "is_dismissed", "kinds"),
     [(1, False, ONE_TURN[1:]), (2, False, [StartVm]), (1, True, [SetProcessors])],
@@ -224,7 +220,7 @@ def test_the_only_vm_is_started_by_the_second_try_unless_that_was_dismissed(carr
     assert (f"{FIRST.name} will be off" in describe_news(proposal)) is is_dismissed
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_failed_start_in_between_does_not_make_hvgui_forget_the_vm(carried, monkeypatch):
     leave_first_off(carried)
     with monkeypatch.context() as patch:
@@ -234,7 +230,7 @@ def test_a_failed_start_in_between_does_not_make_hvgui_forget_the_vm(carried, mo
     assert list_steps(ask(carried, FIRST).result(0))[-1] == (StartVm, FIRST.id)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_a_checkpoint_of_a_vm_that_was_left_off_does_not_start_it(carried):
     leave_first_off(carried)
     proposal = carried.prepare(TakeSnapshot(FIRST.id, "Before"), selected_vms=[FIRST.id])
@@ -244,7 +240,7 @@ def test_a_checkpoint_of_a_vm_that_was_left_off_does_not_start_it(carried):
 # The end
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_a_sequence_ends_when_its_last_vm_is_up(carried):
     change_until_first_has_power(carried)
     carried.read(seconds=30)
@@ -254,7 +250,7 @@ def test_a_sequence_ends_when_its_last_vm_is_up(carried):
     assert not carried.gate.steps[-1].has_open_failure
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("circumstance", ["none", "stop after this VM", "hvgui is restarted"])
 def test_a_last_vm_without_its_heartbeat_is_a_failure_until_it_is_up(carried, tmp_path, circumstance):
     change_until_first_has_power(carried, *[SECOND] * (circumstance == "stop after this VM"))
@@ -278,7 +274,7 @@ def test_a_last_vm_without_its_heartbeat_is_a_failure_until_it_is_up(carried, tm
         carried.session.close()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_turning_the_last_vm_off_with_hvgui_during_its_boot_is_no_failure(carried):
     change_until_first_has_power(carried)
     carried.send(carried.prepare(TurnOffVm(FIRST.id)))

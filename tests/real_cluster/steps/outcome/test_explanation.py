@@ -55,7 +55,7 @@ def failed_step(kind, error, error_id="", found=()):
     )
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("end", [ScriptEnd.ERROR, ScriptEnd.REFUSED])
 def test_an_accepted_warning_on_a_path_is_repeated_when_the_step_fails(tmp_path, monkeypatch, end):
     monkeypatch.setattr("hvgui.requests.vms.settings.lacks_drive_letter", lambda *_: True)
@@ -158,7 +158,7 @@ def fail(carried, sender, request, codes=()):
     return carried.settle()
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_what_a_new_reading_shows_comes_first_and_is_recorded(carried, sender):
     carried.simulated.apply(SetOwners(1, possible=(0, 2)))
     step = fail(carried, sender, LiveMigrate(1, 1), codes=(0x80071398,))
@@ -171,7 +171,7 @@ def test_what_a_new_reading_shows_comes_first_and_is_recorded(carried, sender):
     assert (len(sender.sent), carried.source.urgent_requests) == (1, 1)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("crashed", "is_blamed"), [(1, True), (2, False)])
 def test_the_crash_of_its_own_node_comes_before_the_checks_and_the_code(carried, sender, crashed, is_blamed):
     vm = next(vm for vm in carried.cluster.vms.values() if vm.owner == 0 and vm.is_running)
@@ -208,8 +208,7 @@ def test_a_shutdown_is_not_blamed_on_what_endangers_the_next_start(carried):
     assert repeat_checks(ShutDownVm(1), cluster)[1] == ()
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("shut down")
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if kind != "cancel migration"])
 def test_a_sound_cluster_gets_no_blame_and_the_next_proposal_recalls_the_failure(carried, sender, kind):
     request = carried.ready_for(kind)
@@ -248,7 +247,7 @@ def test_a_refusal_does_not_hide_a_half_failed_checkpoint(carried):
     assert [problem.codes[-1] for problem in problems] == ["wrong-state", "checkpoint-failed"]
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "state"), [("import", RecheckState.COMPLETE), ("add disk", RecheckState.SKIPPED)])
 def test_a_half_done_step_is_not_blamed_on_its_own_result(carried, sender, kind, state):
     request = carried.ready_for(kind)
@@ -262,7 +261,7 @@ def test_a_half_done_step_is_not_blamed_on_its_own_result(carried, sender, kind,
     assert (check.state, check.problems) == (state, ())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_checks_are_not_repeated_on_an_old_reading(carried, sender, monkeypatch):
     monkeypatch.setattr(carried.source, "read_fully", lambda **_: None)
     fail(carried, sender, LiveMigrate(1, 1))
@@ -270,7 +269,7 @@ def test_checks_are_not_repeated_on_an_old_reading(carried, sender, monkeypatch)
     assert carried.gate.steps[0].check.state is RecheckState.UNREAD
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("works", "spared"), [(True, (EndangeredJob.ADD_DISK,)), (False, ())])
 def test_a_step_that_has_worked_ends_a_logged_error_for_its_own_job(carried, sender, works, spared):
     request = carried.ready_for("add disk")

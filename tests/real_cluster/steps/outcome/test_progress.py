@@ -81,7 +81,7 @@ def test_job_that_ends_with_warnings_has_succeeded(job_state):
     assert [job.state for job in NodeJobs("HV1").list_file_jobs(answer, 9)] == [TaskState.SUCCEEDED]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_only_watched_nodes_are_asked_and_their_failures_end_with_the_step():
     cluster = ScriptedCluster(SimulatedCluster(small_record()))
 
@@ -109,7 +109,7 @@ def test_only_watched_nodes_are_asked_and_their_failures_end_with_the_step():
         assert not cluster.readings[-1].unanswered
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_step_has_its_node_watched_until_it_ends_and_is_not_done_by_its_progress(tmp_path):
     carried = CarriedCluster(tmp_path / "steps.hvrec")
     watched = []

@@ -72,7 +72,7 @@ def turns_of(*vms):
 # The confirmation
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "stop",
     [*(kind(A) for kind in (ShutDownVm, SaveVm, PauseVm, TurnOffVm, ResetVm, RestartVm)), DrainNode(0)],
@@ -89,7 +89,7 @@ def test_headline_names_the_last_partner_once(carried, stop):
     assert len(carried.applied) == 1
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("trouble", "words"),
     [
@@ -109,7 +109,7 @@ def test_partner_that_only_seems_to_run_does_not_count(carried, monkeypatch, tro
     assert words in describe_proposal(carried.prepare(SaveVm(A)), carried.cluster).sentence
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_partners_that_are_shut_down_together_are_named_and_both_stop(carried):
     proposal = carried.prepare((ShutDownVm(A), ShutDownVm(B)))
     assert describe_proposal(proposal, carried.cluster).text.count("the last partner") == 1
@@ -127,7 +127,7 @@ def test_stop_is_not_sent_if_the_vm_has_become_the_last_since_its_confirmation_o
     assert carried.applied == []
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_later_shutdown_is_not_sent_if_its_vm_has_become_the_last(carried):
     carried.send(carried.prepare((ShutDownVm(OTHER), ShutDownVm(A))))
     outside(carried, ResetVm(B))
@@ -138,7 +138,7 @@ def test_later_shutdown_is_not_sent_if_its_vm_has_become_the_last(carried):
 # The series
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_partners_restart_in_turn_without_a_warning(carried):
     proposal = restart(carried, A, B).result(0)
     assert proposal.last_partners == ()
@@ -147,7 +147,7 @@ def test_partners_restart_in_turn_without_a_warning(carried):
     assert list_sent(carried) == turns_of(A, B)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_series_waits_for_a_partner_that_is_not_selected_whoever_has_restarted_it(carried):
     carried.send(restart(carried, OTHER, A).result(0))
     carried.simulated.heartbeats[id_of(B)] = GuestHeartbeat.NO_CONTACT
@@ -159,7 +159,7 @@ def test_series_waits_for_a_partner_that_is_not_selected_whoever_has_restarted_i
     assert list_sent(carried) == turns_of(OTHER, A)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_other_vm_that_hvgui_stops_never_ends_a_series(carried):
     carried.send(restart(carried, A, B).result(0))
     carried.send(carried.prepare(ShutDownVm(UNRELATED)))
@@ -167,7 +167,7 @@ def test_other_vm_that_hvgui_stops_never_ends_a_series(carried):
     assert [sent for sent in list_sent(carried) if sent[1] != UNRELATED] == turns_of(A, B)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("hours", "is_named"), [(23, True), (25, False)])
 def test_heartbeat_is_expected_until_the_vm_has_run_for_a_day(carried, hours, is_named):
     carried.simulated.heartbeats[id_of(B)] = GuestHeartbeat.NO_CONTACT
@@ -178,7 +178,7 @@ def test_heartbeat_is_expected_until_the_vm_has_run_for_a_day(carried, hours, is
     assert bool(carried.prepare(SaveVm(A)).last_partners) is is_named
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_heartbeat_that_an_earlier_run_has_polled_is_expected(carried, tmp_path):
     carried.read()
     carried.session.close()
@@ -195,7 +195,7 @@ def test_heartbeat_that_an_earlier_run_has_polled_is_expected(carried, tmp_path)
 # The time that a guest needs
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_next_vm_stops_when_the_guest_has_had_its_time(carried):
     proposal = restart(carried, A, B, seconds=1_200).result(0)
     # Each VM takes 20 s to shut down, and then the 20 minutes.
@@ -206,7 +206,7 @@ def test_next_vm_stops_when_the_guest_has_had_its_time(carried):
     assert 1_200_000 <= next_stop.sent.time_ms - start.sent.time_ms <= 1_290_000
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(("silent_minutes", "vms"), [(23, (A, B)), (26, (A,))])
 def test_time_of_a_guest_extends_the_15_minutes(carried, silent_minutes, vms):
     carried.send(restart(carried, A, B, seconds=600).result(0))
@@ -221,7 +221,7 @@ def test_time_of_a_guest_extends_the_15_minutes(carried, silent_minutes, vms):
 # The scripts
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_script_checks_the_partner_unless_its_confirmation_has_warned(carried):
     assert "Assert-PartnerUp 'A' 45 @(@{ Name = 'B'" in carried.prepare(ShutDownVm(A)).script
     carried.simulated.heartbeats[id_of(B)] = GuestHeartbeat.LOST
@@ -231,7 +231,7 @@ def test_script_checks_the_partner_unless_its_confirmation_has_warned(carried):
     assert "Assert-PartnerUp 'A'" not in warned.script + warned.pasted + warned.all_pasted
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copy_of_a_series_waits_as_long_as_the_user_has_entered(carried):
     carried.read(seconds=700)
     copy = restart(carried, A, B, seconds=600).result(0).all_pasted
@@ -240,7 +240,7 @@ def test_copy_of_a_series_waits_as_long_as_the_user_has_entered(carried):
     assert "Wait-For -Minutes 25" in between
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_confirmation_does_not_wait_for_an_unrelated_vm_that_was_started(carried):
     outside(carried, TurnOffVm(UNRELATED))
     carried.read(seconds=700)
@@ -249,7 +249,7 @@ def test_confirmation_does_not_wait_for_an_unrelated_vm_that_was_started(carried
     assert restart(carried, OTHER, seconds=600).done()
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_copy_of_a_series_restarts_partners_in_turn_on_the_mocks(carried, real):
     copy = restart(carried, A, B).result(0).all_pasted
     real.begin(state_of(carried.cluster), copy, carried.cluster.profile.name)
@@ -259,7 +259,7 @@ def test_copy_of_a_series_restarts_partners_in_turn_on_the_mocks(carried, real):
     assert vms[B]["started"] - vms[A]["started"] >= 45
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_step_refuses_if_the_partner_has_stopped_since_the_last_poll(carried, real):
     script = carried.prepare(ShutDownVm(A)).script
     state = state_of(carried.cluster)

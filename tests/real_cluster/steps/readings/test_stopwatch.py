@@ -20,6 +20,8 @@ from tests.harness.inventories.one_host import host_record
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 ASSUMED_BYTES_PER_SECOND = 800e6
 
 
@@ -72,7 +74,6 @@ def finish(carried: CarriedCluster) -> TimedJob | None:
     return end.timed_job
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("speed_factor", [0.2, 5.0])
 @pytest.mark.parametrize("request_for", [fixed_disk, imported])
 def test_second_job_is_forecast_within_threefold(practice, request_for, speed_factor):
@@ -87,7 +88,6 @@ def test_second_job_is_forecast_within_threefold(practice, request_for, speed_fa
     assert low_seconds < finish(carried).seconds < high_seconds <= 3 * low_seconds
 
 
-@pytest.mark.thorough
 def test_recording_keeps_the_time_for_its_labs(practice, tmp_path):
     carried = practice()
     carried.send(carried.prepare(fixed_disk(carried.cluster, "first", 5)))
@@ -97,7 +97,6 @@ def test_recording_keeps_the_time_for_its_labs(practice, tmp_path):
     assert read_recording(tmp_path / "practice.hvrec").record.sans[0].timed_jobs == (job,)
 
 
-@pytest.mark.thorough
 def test_job_beside_another_only_shortens_the_longest_time(practice):
     carried = practice()
     first = carried.prepare(fixed_disk(carried.cluster, "first", 30))
@@ -114,7 +113,6 @@ def test_job_beside_another_only_shortens_the_longest_time(practice):
     assert job.seconds < after.high_seconds < 2 * job.seconds < before.high_seconds
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("company", ["none", "another step", "a silent node"])
 def test_time_of_the_script_had_company_if_anything_else_can_have_run(practice, company):
     carried = practice()
@@ -129,7 +127,6 @@ def test_time_of_the_script_had_company_if_anything_else_can_have_run(practice, 
     assert job == replace(planned, seconds=90.5, had_company=company != "none")
 
 
-@pytest.mark.thorough
 def test_step_on_a_host_teaches_the_speed_of_its_drive(tmp_path):
     def on_drive(name: str) -> AddDisks:
         disk = NewDisk(DiskKind.FIXED, name, 20 * GIB, local_node=0, folder="D:\\VMs")

@@ -75,7 +75,7 @@ def test_kind_is_off_if_any_row_differs_and_only_passes_with_all(was_off, first,
     assert (_has_passed(Kind.REVERT), Kind.REVERT in _withheld()) == (has_passed, is_off)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_windows_without_automatic_checkpoints_passes_without_their_row(tmp_path, monkeypatch):
     rows = tuple(step for step in COURSE if step.needs_automatic or step.needs_checkpoint)
@@ -86,7 +86,7 @@ def test_windows_without_automatic_checkpoints_passes_without_their_row(tmp_path
     assert (report.is_ok, report.step_count) == (True, 1), report.results
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_every_step_goes_as_rehearsed_and_is_on_again(tmp_path, monkeypatch):
     keep_result("DESK1", Kind.EJECT_ISO, "It went differently.")
@@ -121,7 +121,7 @@ _PLANTED = {
 """What the list says that Hyper-V did, and the first fact in the report."""
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_each_planted_difference_is_named_and_turns_only_its_step_off(tmp_path, monkeypatch):
     sound = (Kind.MEMORY, Kind.INSERT_ISO, Kind.CHECKPOINT)
@@ -147,7 +147,7 @@ def test_each_planted_difference_is_named_and_turns_only_its_step_off(tmp_path, 
     assert "Save-VM" in " ".join(stages["Save"]["failed_lines"])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_step_that_is_not_sent_is_neither_passed_nor_off(tmp_path, monkeypatch):
     shorten_course(monkeypatch, (Kind.EJECT_ISO, Kind.PAUSE, Kind.DELETE_CHECKPOINT))

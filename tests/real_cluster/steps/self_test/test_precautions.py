@@ -47,8 +47,7 @@ def _assert_as_before(host):
     assert host.calls("WinRM") == []
 
 
-@pytest.mark.thorough
-@pytest.mark.release
+@pytest.mark.slow
 @needs_powershell
 def test_passes_through_the_real_watcher_and_collector(tmp_path, monkeypatch, capsys):
     shorten_course(monkeypatch, (RealStepKind.MEMORY, RealStepKind.START, RealStepKind.TURN_OFF))
@@ -76,7 +75,7 @@ class _FailingHost:
         return True
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 @pytest.mark.parametrize(("fails", "cause"), [("", "interrupted"), ("Export-VM", "create-failed")])
 def test_all_is_removed_after_ctrl_c_or_a_failure(tmp_path, monkeypatch, fails, cause):
@@ -94,7 +93,7 @@ def _vm(name, folder, state="Off"):
     return vm | {"Name": name, "Id": f"{name} in {folder}", "ConfigurationLocation": folder, "State": state}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 @pytest.mark.parametrize(
     ("foreign", "is_folder_removed"),
@@ -118,7 +117,7 @@ def test_removal_spares_what_is_not_its_own(tmp_path, monkeypatch, foreign, is_f
     assert host.state["vms"] == desktop()["vms"] + foreign.get("vms", [])
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 @pytest.mark.parametrize(("condition", "files", "code"), [("cluster-stopped", [], 2), ("", [{"Path": _FOLDER}], 1)])
 def test_node_and_existing_folder_stay_untouched(tmp_path, monkeypatch, condition, files, code):

@@ -30,6 +30,8 @@ from tests.harness.real_cluster.powered_cluster import PoweredCluster
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 RECORD = small_record()
 FIRST, SECOND = RECORD.vms[0], RECORD.vms[3]
 """They run on HV01 and HV02."""
@@ -71,7 +73,6 @@ def real_first(carried):
     return carried.simulated.world.cluster.vms[FIRST.id]
 
 
-@pytest.mark.quick_cases("1-10")
 @pytest.mark.parametrize("seconds", [10, 840])
 @pytest.mark.parametrize("sent_count", [1, 2, 3])
 def test_missed_poll_lets_the_vm_finish_and_stops_no_other(carried, sent_count, seconds):
@@ -125,7 +126,6 @@ def test_hiccup_during_the_check_of_a_step_only_puts_it_off(carried, hiccup):
     assert list_sent_kinds(carried) == ONE_TURN, last.result
 
 
-@pytest.mark.quick_cases("2-DrainNode")
 @pytest.mark.parametrize("move", [DrainNode(0), MoveVm(FIRST.id, 2), CrashNode(0)], ids=lambda one: type(one).__name__)
 @pytest.mark.parametrize("sent_count", [1, 2])
 def test_vm_is_finished_wherever_it_is_now(carried, sent_count, move):
@@ -157,7 +157,6 @@ FOREIGN_WORK = {
 }
 
 
-@pytest.mark.quick_cases("1-changed the memory", "2-started")
 @pytest.mark.parametrize("work", FOREIGN_WORK)
 @pytest.mark.parametrize("sent_count", [1, 2])
 def test_nothing_is_sent_to_a_vm_that_somebody_else_has_worked_on(carried, sent_count, work):
@@ -197,7 +196,6 @@ def assert_left_off(carried, sent_count, why):
     assert last.offers_start and last.has_open_failure and why in last.why_failed, last.result
 
 
-@pytest.mark.quick_cases("1-notes", "2-disk")
 @pytest.mark.parametrize("work", colleague_changes(FIRST))
 @pytest.mark.parametrize("sent_count", [1, 2])
 def test_start_is_only_offered_after_any_change_of_a_colleague(carried, sent_count, work):

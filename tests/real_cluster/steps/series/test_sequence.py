@@ -36,6 +36,8 @@ from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
+pytestmark = pytest.mark.slow
+
 RECORD = small_record()
 FIRST, SECOND = 0, 3
 """They run on HV01 and HV02."""
@@ -102,7 +104,6 @@ def holding_scripts(carried):
 # One VM at a time
 
 
-@pytest.mark.quick_cases("16-1")
 @pytest.mark.parametrize(("silent_minutes", "turns"), [(13, 2), (16, 1)])
 def test_next_vm_waits_up_to_15_minutes_for_the_heartbeat(carried, monkeypatch, silent_minutes, turns):
     send_change(carried, FIRST, SECOND)
@@ -129,7 +130,6 @@ def test_a_vm_without_a_heartbeat_gets_its_assumed_boot_as_the_confirmation_says
     assert list_sent_kinds(carried) == ONE_TURN * 2
 
 
-@pytest.mark.quick_cases("1")
 @pytest.mark.parametrize("sent_count", [1, 2, 3])
 def test_stop_after_this_vm_brings_it_back_and_is_no_failure(carried, sent_count):
     send_change(carried, FIRST, SECOND)
@@ -151,7 +151,6 @@ def test_the_vm_in_which_hvgui_runs_is_not_shut_down_for_a_change(carried, monke
 # Silence of the VM's own node
 
 
-@pytest.mark.quick_cases("1-60-3")
 @pytest.mark.parametrize(
     ("sent_count", "seconds", "final_count"), [(1, 60, 3), (2, 20, 3), (1, 800, 3), (1, 1000, 1), (2, 1000, 2)]
 )
@@ -206,7 +205,6 @@ def is_warned_of(vm, proposal):
     return any(remark.startswith(name_of(vm)) for remark in proposal.step.remarks)
 
 
-@pytest.mark.quick_cases("1")
 @pytest.mark.parametrize("sent_count", [1, 2])
 def test_a_vm_that_was_left_off_is_back_before_the_next_one_stops(carried, monkeypatch, sent_count):
     leave_off(carried, SECOND, sent_count)
@@ -224,7 +222,6 @@ def test_a_vm_that_was_left_off_is_back_before_the_next_one_stops(carried, monke
     assert (list_sent_kinds(carried), count_failures(carried)) == (ONE_TURN * 2, 0)
 
 
-@pytest.mark.quick_cases("True-damage-False-True")
 @pytest.mark.parametrize(
     ("is_selected", "circumstance", "is_started", "is_named"),
     [
@@ -248,7 +245,6 @@ def test_a_vm_that_stays_off_is_named(carried, monkeypatch, is_selected, circums
     assert (list_steps(proposal)[0] == (StartVm, SECOND), is_warned_of(SECOND, proposal)) == (is_started, is_named)
 
 
-@pytest.mark.quick_cases("heartbeat")
 @pytest.mark.parametrize("end", ["heartbeat", "go on", "15 minutes"])
 def test_after_start_in_the_band_the_next_confirmation_waits_for_the_heartbeat(carried, monkeypatch, end):
     leave_off(carried, SECOND)
@@ -266,7 +262,6 @@ def test_after_start_in_the_band_the_next_confirmation_waits_for_the_heartbeat(c
     assert is_warned_of(SECOND, answer.result(0)) is (end != "heartbeat")
 
 
-@pytest.mark.thorough
 def test_a_guest_that_may_still_shut_down_comes_first_or_is_named(carried):
     with holding_scripts(carried):
         send_change(carried, SECOND)
@@ -276,7 +271,6 @@ def test_a_guest_that_may_still_shut_down_comes_first_or_is_named(carried):
     assert list_steps(carried.prepare(change_of(carried, FIRST, SECOND)))[0] == (ShutDownVm, SECOND)
 
 
-@pytest.mark.thorough
 def test_a_vm_that_turns_out_to_have_its_change_is_not_shut_down_again(carried):
     requests = change_of(carried, FIRST, SECOND)
     send_change(carried, FIRST)
@@ -284,7 +278,6 @@ def test_a_vm_that_turns_out_to_have_its_change_is_not_shut_down_again(carried):
     assert list_steps(carried.prepare(requests)) == [(kind, SECOND) for kind in ONE_TURN]
 
 
-@pytest.mark.thorough
 def test_a_confirmation_names_the_vms_of_another_sequence(carried):
     send_change(carried, SECOND)
     assert any(name_of(SECOND) in remark for remark in carried.prepare(change_of(carried, FIRST)).step.remarks)
@@ -293,7 +286,6 @@ def test_a_confirmation_names_the_vms_of_another_sequence(carried):
 # Trouble elsewhere
 
 
-@pytest.mark.quick_cases("silence")
 @pytest.mark.parametrize("trouble", ["silence", "crash", "crash and failover", "silence during the forecast"])
 def test_trouble_on_another_node_lets_the_stopped_vm_finish_and_stops_no_other(carried, trouble):
     send_change(carried, FIRST, SECOND)
@@ -317,7 +309,6 @@ def test_trouble_on_another_node_lets_the_stopped_vm_finish_and_stops_no_other(c
     assert "HV03" in last.sequence_break.reason
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("is_failover", "sent_count"), [(True, 3), (False, 2)])
 def test_a_crowded_node_only_starts_the_vm_if_another_node_is_the_cause(tmp_path, is_failover, sent_count):
     tight = replace(RECORD, nodes=tuple(replace(node, memory_bytes=60 * GIB) for node in RECORD.nodes))
@@ -382,7 +373,6 @@ def test_trouble_on_any_of_its_volumes_concerns_a_vm(volume, is_elsewhere):
 # Failures
 
 
-@pytest.mark.quick_cases("dismissed")
 @pytest.mark.parametrize("end", ["open", "dismissed", "started"])
 def test_a_vm_that_was_left_off_is_remembered_until_it_has_run_or_is_dismissed(carried, tmp_path, end):
     send_change(carried, FIRST)
@@ -431,7 +421,6 @@ def test_a_failed_step_stays_open_until_its_own_goal_is_reached(carried):
     assert count_failures(carried) == 0
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("end", "offers_start"), [(ScriptEnd.ERROR, True), (ScriptEnd.REFUSED, False)])
 def test_a_failed_revert_offers_start_if_it_may_have_stopped_the_vm(carried, end, offers_start):
     carried.simulated.apply(TakeSnapshot(FIRST, "Base"))
@@ -442,7 +431,6 @@ def test_a_failed_revert_offers_start_if_it_may_have_stopped_the_vm(carried, end
     assert carried.finish().offers_start is offers_start
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("minutes", "cause"), [(4, StepCause.CONFIRMED), (14, StepCause.SETTINGS_UNREAD)])
 def test_settings_that_are_missing_are_read_again_but_not_forever(carried, monkeypatch, minutes, cause):
     carried.send(carried.prepare(TakeSnapshot(FIRST, "New")))
@@ -478,7 +466,6 @@ def test_turn_off_is_offered_after_stop_waiting_and_warns_of_updates(carried, sh
     assert (turn_off.state, shutdown.has_open_failure, shutdown.offers_start) == (RealStepState.DONE, True, True)
 
 
-@pytest.mark.thorough
 def test_turn_off_still_warns_of_updates_after_a_shutdown_has_failed(carried):
     with holding_scripts(carried) as callbacks:
         carried.send(carried.prepare(ShutDownVm(FIRST)))
@@ -506,7 +493,6 @@ def fail_shutdown_of_slow_guest(carried, monkeypatch):
     carried.read(seconds=60)
 
 
-@pytest.mark.quick_cases("False")
 @pytest.mark.parametrize("is_guest_quicker", [False, True])
 def test_a_refused_turn_off_fails_within_a_minute_and_cancels_nothing(carried, monkeypatch, is_guest_quicker):
     def finish_shutdown():
@@ -528,7 +514,6 @@ def test_a_refused_turn_off_fails_within_a_minute_and_cancels_nothing(carried, m
     assert list_sent_kinds(carried) == ONE_TURN[1:]
 
 
-@pytest.mark.thorough
 def test_a_turn_off_that_works_ends_the_failed_shutdown_and_its_sequence(carried, monkeypatch):
     fail_shutdown_of_slow_guest(carried, monkeypatch)
     proposal = carried.prepare(TurnOffVm(FIRST))
@@ -549,7 +534,6 @@ def test_a_runbook_waits_for_the_shutdown_that_its_lab_has_cut_short():
     assert len(runbook.left_out) == 1
 
 
-@pytest.mark.thorough
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 def test_script_only_turns_off_a_guest_that_has_not_stopped_yet(carried, tmp_path):
     state = state_of(carried.simulated.world.cluster)

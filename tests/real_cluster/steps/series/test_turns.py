@@ -57,8 +57,7 @@ def assert_skipped(series, vm, why):
 # Skipping
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("notes-6")
+@pytest.mark.slow
 @pytest.mark.parametrize("vm", [SECOND, THIRD])
 @pytest.mark.parametrize("subject", ["notes", "checkpoints", "disks"])
 def test_restart_skips_a_waiting_vm_that_a_colleague_has_changed(series, vm, subject):
@@ -68,7 +67,7 @@ def test_restart_skips_a_waiting_vm_that_a_colleague_has_changed(series, vm, sub
     assert_skipped(series, vm, f"somebody else has changed its {subject}")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_change_during_the_boot_of_the_vm_before_is_seen(series):
     series.confirm(*map(RestartVm, VMS))
     while not series.gate.sequences[0].awaited:
@@ -79,7 +78,7 @@ def test_change_during_the_boot_of_the_vm_before_is_seen(series):
     assert_skipped(series, SECOND, "somebody else has changed its notes")
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("vm", [SECOND, THIRD])
 @pytest.mark.parametrize("work", ["moved", "new disk", "saved", "deleted"])
 def test_moves_skip_a_vm_whose_files_a_colleague_has_worked_on(series, vm, work):
@@ -94,7 +93,7 @@ def test_moves_skip_a_vm_whose_files_a_colleague_has_worked_on(series, vm, work)
     assert_skipped(series, vm, why)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_band_names_the_step_after_a_skipped_one(series):
     proposal = move(series)
     series.colleague(new_disk(RECORD.vms[SECOND]))
@@ -108,8 +107,7 @@ def test_band_names_the_step_after_a_skipped_one(series):
 # Waiting
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("migration")
+@pytest.mark.slow
 @pytest.mark.parametrize("work", ["migration", "notes", "checkpoint", "shutdown", "missed poll", "silent third node"])
 def test_moves_go_on_after_what_leaves_the_files_alone(series, work):
     move(series, FIRST, SECOND)
@@ -126,7 +124,7 @@ def test_moves_go_on_after_what_leaves_the_files_alone(series, work):
     assert (series.touched_vms, last.has_open_failure) == ([FIRST, SECOND], False), last.result
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("begins", ["before its turn", "while its script loads"])
 def test_moves_wait_for_a_backup_of_two_hours(series, begins):
     def begin_backup(_proposal):
@@ -146,7 +144,7 @@ def test_moves_wait_for_a_backup_of_two_hours(series, begins):
     assert [step.state for step in series.gate.steps] == [RealStepState.DONE] * 2
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("node", ["HV01", "HV02"])
 @pytest.mark.parametrize(("minutes", "moved"), [(55, [FIRST, SECOND]), (70, [FIRST])])
 def test_moves_wait_out_a_silence_of_up_to_an_hour(series, node, minutes, moved):
@@ -161,7 +159,7 @@ def test_moves_wait_out_a_silence_of_up_to_an_hour(series, node, minutes, moved)
 # Ending
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_move_that_refuses_for_no_passing_reason_ends_the_series(series):
     move(series)
     series.before_script = lambda _: ScriptResult(ScriptEnd.REFUSED, "No room.")
@@ -169,7 +167,7 @@ def test_move_that_refuses_for_no_passing_reason_ends_the_series(series):
     assert (series.touched_vms, last.end.cause, last.has_open_failure) == ([FIRST], StepCause.NOT_SENT, True)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 def test_cancellation_that_comes_too_late_still_ends_the_series(series):
     move(series)
     series.poll(seconds=5)
@@ -309,7 +307,7 @@ class Play:
             assert set(series.touched_vms) | self.changed_vms == set(VMS), last.result
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_no_step_of_a_series_is_sent_twice_unasked_or_after_it_was_written_off(tmp_path, seed):
     play = Play(tmp_path / "steps.hvrec", seed)

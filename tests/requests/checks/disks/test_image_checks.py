@@ -56,7 +56,7 @@ def test_move_copies_the_image_and_keeps_the_original(tmp_path: Path) -> None:
     assert not inconsistencies(cluster.record())
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_move_to_the_volume_of_its_own_disk_frees_a_vm_from_that_of_its_image(tmp_path: Path) -> None:
     content = with_images_volume()
     put_on_image(content, "ERP")
@@ -92,7 +92,7 @@ def test_move_fails_without_its_image_and_leaves_no_copy(tmp_path: Path) -> None
     assert set(lab.world.cluster.detached_disks) == images
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_copy_has_the_data_of_all_images(tmp_path: Path) -> None:
     lab = lab_on_images(tmp_path)
     assert "files-not-read" not in warnings_of(lab, "clone-vm", vm="WIKI", name="COPY")
@@ -103,7 +103,7 @@ def test_copy_has_the_data_of_all_images(tmp_path: Path) -> None:
     assert disk.file_bytes == pytest.approx(CHILD_BYTES + PATCHED_BYTES + BASE_BYTES, abs=GIB // 10)
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_image_of_unread_size_makes_moves_and_copies_say_so(tmp_path: Path) -> None:
     content = with_images_volume()
     del put_on_image(content, "ERP")["ParentFileSizes"]
@@ -112,7 +112,7 @@ def test_image_of_unread_size_makes_moves_and_copies_say_so(tmp_path: Path) -> N
     assert "parent disk whose size" in warnings_of(lab, "clone-vm", vm="ERP", name="COPY")["files-not-read"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_child_of_unread_size_is_not_taken_for_empty(tmp_path: Path) -> None:
     content = with_images_volume()
     del put_on_image(content, "ERP")["FileSize"]
@@ -120,7 +120,7 @@ def test_child_of_unread_size_is_not_taken_for_empty(tmp_path: Path) -> None:
     assert "files-not-read" in warnings_of(lab, "move-storage", vm="ERP", volume="Volume2")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize("request_name", ["take-volume-offline", "remove-csv"])
 def test_volume_is_not_called_unused_if_a_parent_was_not_read(tmp_path: Path, request_name: str) -> None:
     content = with_images_volume()
@@ -131,7 +131,7 @@ def test_volume_is_not_called_unused_if_a_parent_was_not_read(tmp_path: Path, re
     assert "image-may-be-copied" in warnings_of(lab, "move-storage", vm="ERP", volume="Volume2")
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_afterward_counts_the_copy_of_an_image(tmp_path: Path) -> None:
     content = with_images_volume()
     put_on_image(content, "ERP")
@@ -149,7 +149,7 @@ def test_afterward_counts_the_copy_of_an_image(tmp_path: Path) -> None:
     assert space.warns
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_afterward_has_the_volume_that_only_gets_an_image(tmp_path: Path) -> None:
     content = with_images_volume()
     put_on_image(content, "ERP")

@@ -34,7 +34,7 @@ def lab_in_which(user: str, way: str, owner: str, folder: Path) -> Lab:
     return lab
 
 
-@pytest.mark.quick_cases("ERP-WIKI-same file")
+@pytest.mark.slow(but=["ERP-WIKI-same file"])
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize(("user", "owner"), [("ERP", "WIKI"), ("WIKI", "ERP")])
 def test_file_that_another_vm_needs_stays_as_it_is(user: str, way: str, owner: str, tmp_path: Path) -> None:
@@ -79,7 +79,7 @@ def test_checkpoint_file_that_another_vm_builds_on_is_neither_merged_nor_discard
             lab.ask(request, vm="FILES", snapshot=snapshot)
 
 
-@pytest.mark.quick_cases("same file")
+@pytest.mark.slow(but=["same file"])
 @pytest.mark.parametrize("way", WAYS)
 def test_written_inventory_still_tells_who_needs_a_file(way: str, tmp_path: Path) -> None:
     lab = lab_in_which("WIKI", way, "ERP", tmp_path)
@@ -114,7 +114,7 @@ def test_file_is_recognized_in_any_spelling() -> None:
     assert {path: comparable_path(path) == PLAIN_PATH.lower() for path in IS_SAME_FILE} == IS_SAME_FILE
 
 
-@pytest.mark.quick_cases("parent")
+@pytest.mark.slow(but=["parent"])
 @pytest.mark.parametrize("way", ["parent", "grandparent"])
 def test_start_warns_if_it_writes_to_the_parent_of_another_disk(way: str, tmp_path: Path) -> None:
     lab = lab_in_which("WIKI", way, "ERP", tmp_path)
@@ -124,7 +124,7 @@ def test_start_warns_if_it_writes_to_the_parent_of_another_disk(way: str, tmp_pa
     assert "Starting ERP damages the disks of WIKI" in str(list(lab.warnings))
 
 
-@pytest.mark.quick_cases("parents")
+@pytest.mark.slow(but=["parents"])
 @pytest.mark.parametrize("unread", ["parents", "disks", ""])
 def test_deletion_warns_if_the_files_of_another_vm_were_not_read(unread: str, tmp_path: Path) -> None:
     content = realistic_inventory()
@@ -140,7 +140,7 @@ def test_deletion_warns_if_the_files_of_another_vm_were_not_read(unread: str, tm
     assert ("whether WIKI needs a disk of SPARE" in str(list(lab.warnings))) == bool(unread)
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @needs_powershell
 def test_runbook_recognizes_the_same_spellings() -> None:
     lines = [". $env:FUNCTIONS"]
@@ -150,7 +150,7 @@ def test_runbook_recognizes_the_same_spellings() -> None:
     assert answers[::2] == answers[1::2] == list(map(str, IS_SAME_FILE.values()))
 
 
-@pytest.mark.quick_cases("wiki.")
+@pytest.mark.slow(but=["wiki."])
 @pytest.mark.parametrize("name", ["wiki.", "WIKI ", ".."])
 def test_copy_cannot_get_a_foreign_folder_by_the_end_of_its_name(name: str, tmp_path: Path) -> None:
     lab = Lab.load(write_realistic_inventory(tmp_path, realistic_inventory()))

@@ -10,6 +10,8 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from tests.harness.inventories.read_in_full import Json, full_inventory, imported, vm_in
 
+pytestmark = pytest.mark.slow
+
 STARTUP_GIB = 8
 
 
@@ -55,7 +57,6 @@ def offline_by_rule(lab: Lab) -> set[str]:
     return offline
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(10))
 def test_start_restart_failover_and_n_minus_1_agree(seed: int, tmp_path: Path) -> None:
     dice = Random(seed)
@@ -76,7 +77,6 @@ def test_start_restart_failover_and_n_minus_1_agree(seed: int, tmp_path: Path) -
     assert answers == dict.fromkeys(answers, fits)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(12))
 def test_vms_that_restart_together_add_up(seed: int, tmp_path: Path) -> None:
     dice = Random(seed)
@@ -88,13 +88,11 @@ def test_vms_that_restart_together_add_up(seed: int, tmp_path: Path) -> None:
     assert bool(offline) == (sum(STARTUP_GIB - size for size in sizes.values()) > free_gib)
 
 
-@pytest.mark.thorough
 def test_assumed_size_leaves_no_vm_offline(tmp_path: Path) -> None:
     lab = imported(shrunk(None, WEB=1, IDLE=1), tmp_path)
     assert offline_after_crash(lab) == offline_by_rule(lab) == set()
 
 
-@pytest.mark.thorough
 def test_vm_without_space_is_a_finding_and_starts_once_there_is_some(tmp_path: Path) -> None:
     lab = imported(shrunk(GIB, WEB=2), tmp_path)
     assert "There is too little space to restart every VM" in [finding.title for finding in lab.health().findings]
@@ -106,7 +104,6 @@ def test_vm_without_space_is_a_finding_and_starts_once_there_is_some(tmp_path: P
     assert lab.vms["WEB"].is_running
 
 
-@pytest.mark.thorough
 def test_every_start_warns_of_an_iso_file_that_is_gone(tmp_path: Path) -> None:
     inventory = shrunk(100 * GIB, WEB=2)
     vm_in(inventory, "WEB")["DvdDrives"] = [{"Path": r"C:\ClusterStorage\Volume1\setup.iso", "Exists": False}]

@@ -73,7 +73,7 @@ def draw_curve(random):
     )
 
 
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow(but=["0"])
 @pytest.mark.parametrize("seed", range(8))
 def test_limit_without_a_warning_covers_every_second_of_the_next_day(seed):
     random = Random(seed)
@@ -89,8 +89,7 @@ def test_limit_without_a_warning_covers_every_second_of_the_next_day(seed):
             assert warns(world.cluster, SetMemory(vm.id, settings)) is is_held_back, vm.load.memory
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("0")
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_simulated_day_holds_back_only_the_vm_that_was_warned_of(seed):
     random = Random(seed)
@@ -263,7 +262,7 @@ def test_table_gives_a_peak_but_no_times():
     assert (round(shortages["PEAKY"].peak.size_bytes), shortages["PEAKY"].times) == (6 * GIB, None)
 
 
-@pytest.mark.quick_cases("article-lab")
+@pytest.mark.slow(but=["article-lab"])
 @pytest.mark.parametrize(
     "name",
     ["article-lab", "small-business", "medium-business-6", "hyperconverged", "inherited-october.json", "one-host.json"],

@@ -151,7 +151,7 @@ def test_every_request_that_writes_has_a_case() -> None:
     )
 
 
-@pytest.mark.quick_cases("add-disks-drive", "add-disks-share")
+@pytest.mark.slow(but=["add-disks-drive", "add-disks-share"])
 @pytest.mark.parametrize("place", FOLDERS)
 @pytest.mark.parametrize("kind", WRITES)
 def test_request_needs_room_and_doubts_unread_space(kind: str, place: str, tmp_path: Path) -> None:
@@ -168,8 +168,7 @@ def test_request_needs_room_and_doubts_unread_space(kind: str, place: str, tmp_p
     assert {problem.code for problem in _about_space(request, lab.world.cluster, place)} == {"not-read"}
 
 
-@pytest.mark.extended
-@pytest.mark.quick_cases("add-disks")
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", WRITES)
 def test_request_takes_as_much_of_any_place_as_of_a_volume(kind: str, tmp_path: Path) -> None:
     taken_bytes = {}
@@ -183,7 +182,7 @@ def test_request_takes_as_much_of_any_place_as_of_a_volume(kind: str, tmp_path: 
     assert taken_bytes == dict.fromkeys(FOLDERS, taken_bytes["volume"])
 
 
-@pytest.mark.quick_cases("take-snapshot")
+@pytest.mark.slow(but=["take-snapshot"])
 @pytest.mark.parametrize("kind", WRITES)
 def test_write_has_to_leave_the_reserve_of_a_system_drive(kind: str, tmp_path: Path) -> None:
     free_bytes = (_needed_gib(kind) + 1) * GIB
@@ -198,7 +197,7 @@ def test_write_has_to_leave_the_reserve_of_a_system_drive(kind: str, tmp_path: P
     assert not blockers(request.check(lab.world.cluster))
 
 
-@pytest.mark.quick_cases("start")
+@pytest.mark.slow(but=["start"])
 @pytest.mark.parametrize("kind", WRITES)
 def test_reserve_of_a_desktop_only_warns_down_to_2_gb(kind: str, tmp_path: Path) -> None:
     def problems_with(left_gib: int) -> tuple[Problem, ...]:
@@ -215,7 +214,7 @@ def test_reserve_of_a_desktop_only_warns_down_to_2_gb(kind: str, tmp_path: Path)
     assert not any("should keep" in problem.message for problem in problems_with(20))
 
 
-@pytest.mark.quick_cases("drive")
+@pytest.mark.slow(but=["drive"])
 @pytest.mark.parametrize("place", FOLDERS)
 def test_copy_warns_if_its_export_does_not_fit_beside_it(place: str, tmp_path: Path) -> None:
     lab, request = _prepared("clone-vm", place, 200 * GIB, tmp_path)
@@ -265,7 +264,7 @@ def _state_of_space_condition(lab: Lab) -> str:
     return next(checked.state.name for checked in conditions if checked.condition.key == "D5")
 
 
-@pytest.mark.quick_cases("share", "drive")
+@pytest.mark.slow(but=["share", "drive"])
 @pytest.mark.parametrize("place", FOLDERS)
 def test_unread_space_has_no_figure_until_it_is_entered(place: str, tmp_path: Path) -> None:
     lab = lab_from(inventory_with(place, None), tmp_path)
@@ -310,7 +309,7 @@ def test_impossible_space_of_a_drive_is_refused(values: dict[str, Any], code: st
     assert [problem.code for problem in request.check(cluster)] == [code]
 
 
-@pytest.mark.quick_cases("drive-True")
+@pytest.mark.slow(but=["drive-True"])
 @pytest.mark.parametrize("has_room", [False, True])
 @pytest.mark.parametrize("place", FOLDERS)
 def test_copy_whose_script_will_stop_is_red_and_still_accepted(place: str, has_room: bool, tmp_path: Path) -> None:

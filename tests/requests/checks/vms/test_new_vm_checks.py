@@ -96,7 +96,7 @@ def _codes(problems: tuple[Problem, ...]) -> set[str]:
     return {one.code for one in problems}
 
 
-@pytest.mark.thorough
+@pytest.mark.slow
 @settings(deadline=None, max_examples=200)
 @given(_machines(), st.sampled_from((None, None, 0)), st.sampled_from((1, 8, 8)), st.sampled_from((3, 9)))
 def test_batch_check_matches_sequential_checks(
@@ -138,7 +138,7 @@ def test_nodes_are_rated_by_remaining_resources_and_rules() -> None:
     assert rated[NodeId(0)].is_suitable
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @given(st.integers(1, 40))
 def test_many_vms_are_spread_evenly_within_pool_limits(count: int) -> None:
     record = storage_record(busy_guest(0), busy_guest(1))

@@ -251,7 +251,7 @@ def _list_classes_that_go_down(lab: Lab, served: set[str]) -> set[str]:
     return down
 
 
-@pytest.mark.quick_cases("0", "1", "2")
+@pytest.mark.slow(but=["0", "1", "2"])
 @pytest.mark.parametrize("seed", range(60))
 def test_no_request_stops_the_last_simulated_guest_of_a_class_without_a_warning(seed: int) -> None:
     dice = Random(seed)

@@ -145,7 +145,7 @@ def test_no_job_is_refused_without_equipment() -> None:
     assert not any(code.startswith("REFUSED") for codes in problems_without_equipment() for code in codes)
 
 
-@pytest.mark.quick_cases("old version")
+@pytest.mark.slow(but=["old version"])
 @pytest.mark.parametrize("name", EQUIPMENT)
 def test_equipment_concerns_the_jobs_of_its_row_and_no_others(name: str) -> None:
     wrong = []

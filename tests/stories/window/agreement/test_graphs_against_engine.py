@@ -35,6 +35,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 
+pytestmark = pytest.mark.slow
+
 NODE1, NODE2 = NodeId(0), NodeId(1)
 FS01, WEB01 = VmId(0), VmId(1)
 _PRECISION = {"share": 0.001, "bytes": MIB, "iops": 0.1}
@@ -217,7 +219,6 @@ def lab(request: pytest.FixtureRequest, qtbot: QtBot, tmp_path: Path) -> Iterato
     made.close()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("lab", ["article-lab", "todays-business"], indirect=True)
 def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: GraphedLab) -> None:
     lab.check()
@@ -234,7 +235,6 @@ def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: Graphe
     lab.check(has_video=False)
 
 
-@pytest.mark.thorough
 def test_graphs_forget_what_was_undone_when_something_else_happens(lab: GraphedLab) -> None:
     lab.ask(CrashNode(NODE2))
     lab.play(60)

@@ -17,6 +17,8 @@ from hvgui.gui.shell.following.notifications import Notifier
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 RECORD = Lab.new(nodes=3, vms=12).world.cluster.record()
 
 
@@ -57,7 +59,6 @@ def _check_links(qtbot, app: Application, outage: IncidentAccount) -> None:
         assert wanted.args == [outage.key]
 
 
-@pytest.mark.extended
 def test_all_places_agree_on_a_crash_in_a_lab(qtbot, furnished) -> None:
     app = furnished(RECORD)
     _open_health(app)
@@ -75,8 +76,6 @@ def test_all_places_agree_on_a_crash_in_a_lab(qtbot, furnished) -> None:
     qtbot.waitUntil(lambda: not app.window.panes.cluster_view.what_happened().incidents)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_all_places_agree_on_a_crash_of_the_practice_cluster(qtbot, follow, monkeypatch) -> None:
     followed = follow(RECORD, is_practice=True)
     monkeypatch.setattr(Notifier, "notify", Notifier._show_notice)

@@ -35,7 +35,7 @@ from tests.harness.inventories.harbor_mornings import MORNINGS, inventory_file
 from tests.harness.window.migrate_dialog import bare_context, is_judged, open_migrate_dialog
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _PROMISE = re.compile(r"(?:won't|shouldn't|don't) notice|unnoticed|\b0 interrupted|No VM (?:is|would be) interrupted")
 _WILL = re.compile(r"will notice|will lose their connections|will be interrupted")

@@ -19,6 +19,8 @@ from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
 from tests.harness.window.random_drafts import open_random_draft, pick_object
 from tests.harness.window.user_actions import cluster_of, run_command, select_object
 
+pytestmark = pytest.mark.slow
+
 _DIALOGS = {
     "vm.live-migrate-ask": "vm",
     "vm.add-disk": "vm",
@@ -102,14 +104,12 @@ def test_four_dialogs_agree_with_python_in_a_tight_lab(qtbot, furnished):
         assert any(_compare_dialogs(qtbot, app, (command,), random) for _ in range(5)), "each draft was refused"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", _LABS)
 def test_every_dialog_agrees_with_python(qtbot, furnished, name):
     commands = (*_DIALOGS, *_CENTER)
     assert len(_compare_dialogs(qtbot, furnished(_record(name)), commands, Random(name))) >= len(commands) // 2
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", _LABS)
 def test_target_of_a_drag_has_the_color_of_the_move(qtbot, furnished, name):
     app = furnished(_record(name))
@@ -130,7 +130,6 @@ def test_target_of_a_drag_has_the_color_of_the_move(qtbot, furnished, name):
     assert compared >= 2
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("kind", [StartVm, ShutDownVm, SaveVm], ids=lambda kind: kind.__name__)
 def test_notice_of_a_command_has_the_color_of_its_forecast(qtbot, furnished, kind):
     app = furnished(_record("tight"))

@@ -39,7 +39,7 @@ from tests.harness.inventories.barely_read import barely_read, barely_read_recor
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.user_actions import select_object
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 _OBJECT_ICONS = {"server", "server-2", "filled-player-play", "stack-2", "device-sd-card", "network", "plug-connected"}
 
 

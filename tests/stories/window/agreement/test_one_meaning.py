@@ -21,6 +21,8 @@ from tests.harness.engine.memory_labs import memory_record
 from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
 from tests.harness.window.user_actions import select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 
 def _skip(qtbot, app, seconds):
     end_ns = app.bridge.time_ns + seconds * NANOSECONDS
@@ -33,7 +35,6 @@ def _overview_tile(app, vm):
     return next(tile for card in cards for tile in card.tiles if tile.vm == vm.id)
 
 
-@pytest.mark.extended
 def test_overview_and_summary_have_the_same_memory_in_use(qtbot, furnished):
     app = furnished(small_record())
     select_object(app, Ref(Kind.CLUSTER))
@@ -45,7 +46,6 @@ def test_overview_and_summary_have_the_same_memory_in_use(qtbot, furnished):
     assert figures[memory.title] == memory.figure == "8 of 64 GB"
 
 
-@pytest.mark.thorough
 def test_starving_vm_has_one_color_until_it_has_enough(qtbot, furnished):
     app = furnished(sample("article-lab"))
     view = app.window.context.cluster_view
@@ -73,7 +73,6 @@ def test_starving_vm_has_one_color_until_it_has_enough(qtbot, furnished):
     qtbot.waitUntil(lambda: cell_icon(view, ref)[1] is Rating.GOOD)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("vms", [(), (small_vm(0, 0), small_vm(1, 1))], ids=["empty", "balanced"])
 def test_job_with_nothing_to_do_is_neither_a_warning_nor_unknown(qtbot, furnished, vms):
     app = furnished(small_record(vms))
@@ -88,7 +87,6 @@ def test_job_with_nothing_to_do_is_neither_a_warning_nor_unknown(qtbot, furnishe
     assert [brief.text for brief in answers.values() if brief.rating not in (NEUTRAL, Rating.GOOD)] == []
 
 
-@pytest.mark.thorough
 def test_static_vm_shows_its_whole_demand_and_turns_amber_at_the_threshold_of_health(qtbot, furnished):
     vms = []
     for number, level in enumerate((1.05, 1.5)):

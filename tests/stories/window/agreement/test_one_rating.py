@@ -33,7 +33,7 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _read_morning(morning: str, folder: Path) -> dict[str, Any]:

@@ -15,8 +15,9 @@ from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.window.job_commands import open_job_dialog
 from tests.harness.window.user_actions import select_object
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 @pytest.mark.parametrize(
     ("vm", "trouble"),
     [
@@ -34,7 +35,6 @@ def test_node_tells_its_overload_before_its_failure(qtbot, furnished, vm, troubl
     assert line.status.rating.is_trouble
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("command", ["vm.add-disk", "file.import-vm", "new-vm.create"])
 def test_growth_of_other_disks_is_only_a_note(qtbot, furnished, command):
     subject = guest_of(0, 3)  # A copy of over a minute would slow the others down.

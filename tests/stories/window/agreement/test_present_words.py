@@ -17,6 +17,8 @@ from tests.harness.window.live_dialogs import blue_buttons
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import select_object
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def user(qtbot, furnished):
@@ -28,7 +30,6 @@ def user(qtbot, furnished):
     return user
 
 
-@pytest.mark.extended
 def test_paused_vm_asks_for_space_only_until_it_has_some(user):
     window = user.app.window
     line = window.panes.page.status_line
@@ -50,7 +51,6 @@ def test_paused_vm_asks_for_space_only_until_it_has_some(user):
     user.reads(lambda: line.sentence, "VM00 resumed")
 
 
-@pytest.mark.thorough
 def test_cluster_offers_to_make_room_and_then_to_resume(user):
     line = user.app.window.panes.page.status_line
     user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)
@@ -62,7 +62,6 @@ def test_cluster_offers_to_make_room_and_then_to_resume(user):
     user.until(lambda: user.cluster.vms[0].is_running)
 
 
-@pytest.mark.thorough
 def test_extending_a_full_volume_ends_on_resume(user):
     select_object(user.app, vm_ref(0))
     user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)
@@ -74,7 +73,6 @@ def test_extending_a_full_volume_ends_on_resume(user):
     user.until(lambda: user.cluster.vms[0].is_running)
 
 
-@pytest.mark.thorough
 def test_refusal_stays_as_long_as_its_reason(user):
     notice = user.app.window.notice
     target = next(node for node in user.cluster.nodes if node != user.cluster.vms[2].owner)
@@ -88,7 +86,6 @@ def test_refusal_stays_as_long_as_its_reason(user):
     user.until(lambda: not notice.text)
 
 
-@pytest.mark.thorough
 def test_reason_of_an_unavailable_command_leaves_when_it_is_available(user):
     window = user.app.window
     window.things_to_try.command_wanted.emit("vm.start", (vm_ref(2),))

@@ -44,6 +44,8 @@ from tests.harness.engine.site_labs import NORTH, stored, two_sites
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.user_actions import cluster_of, label_text, run_command, select_object, send_job
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = Ref(Kind.CLUSTER)
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -117,8 +119,6 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
     return Story(qtbot, furnished)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.ask(CrashNode(NodeId(0)))
     story.says("NODE1 failed at 00:00:00. Its 6 VMs are down. 60 clients are cut off.")
@@ -177,7 +177,6 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     assert story.on(vm_ref(0)) == ""
 
 
-@pytest.mark.thorough
 def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None:
     session = story.panes.cluster_view.bridge.session
     select_object(story.app, vm_ref(6))
@@ -205,7 +204,6 @@ def test_results_end_when_the_user_asks_for_something_else(story: Story) -> None
     story.until(lambda: not story.line.text)
 
 
-@pytest.mark.thorough
 def test_unaffected_vm_keeps_its_own_status_during_a_failure(story: Story) -> None:
     select_object(story.app, vm_ref(6))
     story.ask(LiveMigrate(VmId(6), NodeId(2)))
@@ -222,14 +220,12 @@ def test_unaffected_vm_keeps_its_own_status_during_a_failure(story: Story) -> No
     assert "NODE1" not in story.line.text
 
 
-@pytest.mark.thorough
 def test_reset_vm_says_that_its_guest_is_booting(story: Story) -> None:
     select_object(story.app, vm_ref(6))
     story.ask(ResetVm(VmId(6)))
     story.says("is booting after a reset. Clients can connect as soon as the guest has booted.")
 
 
-@pytest.mark.thorough
 def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story: Story) -> None:
     story.ask(FailSan(SanId(1)))
     told = (
@@ -270,7 +266,6 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
     assert len(story.events("runs-on")) == 6
 
 
-@pytest.mark.thorough
 def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) -> None:
     story.ask(DrainNode(NodeId(0)))
     story.says("Draining NODE1. 0 of 6 moved, 0 interrupted.")
@@ -291,7 +286,6 @@ def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) ->
     story.until(lambda: not story.line.text)
 
 
-@pytest.mark.thorough
 def test_failing_roles_back_has_a_status_until_they_are_back(story: Story) -> None:
     story.ask(DrainNode(NodeId(0)))
     story.until(lambda: label_text(story.line, "status aside"))
@@ -311,7 +305,6 @@ def test_failing_roles_back_has_a_status_until_they_are_back(story: Story) -> No
     story.until(lambda: not story.line.text)
 
 
-@pytest.mark.thorough
 def test_failing_roles_back_tells_whose_clients_noticed(story: Story) -> None:
     cluster = cluster_of(story.app)
     vm = max(map(cluster.vms.__getitem__, cluster.vms_on(NodeId(0))), key=lambda vm: vm.clients.connections)
@@ -331,7 +324,6 @@ def test_failing_roles_back_tells_whose_clients_noticed(story: Story) -> None:
     assert story.line.status.tone is Rating.WARNING
 
 
-@pytest.mark.thorough
 def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
     network = cluster_of(story.app).networks[NetworkId(0)].name
     failures: tuple[tuple[Request, str, str], ...] = (
@@ -357,7 +349,6 @@ def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
     story.says("The Cluster service on NODE1 failed at 00:00:00. Windows stops and restarts NODE1 in 1 min.")
 
 
-@pytest.mark.thorough
 def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.ask(ShutDownCluster())
     story.until(lambda: cluster_of(story.app).tasks)
@@ -372,7 +363,6 @@ def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.until(lambda: story.panes.cluster_view.quorum_status.active and "shut down" not in story.line.text)
 
 
-@pytest.mark.thorough
 def test_status_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish) -> None:
     story = Story(qtbot, lambda _: furnished(sample("todays-business")))
     client = next(one.id for one in cluster_of(story.app).networks.values() if one.name == "Client")
@@ -382,7 +372,6 @@ def test_status_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnis
     story.says("had no network for")
 
 
-@pytest.mark.thorough
 def test_shutdown_ends_with_the_node_off_and_names_what_the_drain_left(qtbot: QtBot, furnished: Furnish) -> None:
     story = Story(qtbot, lambda _: furnished(sample("small-business")))
     story.ask(ShutDownNode(NodeId(0)))
@@ -397,7 +386,6 @@ def test_shutdown_ends_with_the_node_off_and_names_what_the_drain_left(qtbot: Qt
     assert status.tone is Rating.WARNING
 
 
-@pytest.mark.thorough
 def test_vms_that_were_saved_to_make_room_are_unavailable(qtbot: QtBot, furnished: Furnish) -> None:
     vms = (replace(guest(0, 0, 16), priority=Priority.HIGH), replace(guest(1, 1, 20), priority=Priority.LOW))
     story = Story(qtbot, lambda _: furnished(lab_record(*vms, profile=PROFILES["2012 R2"])))

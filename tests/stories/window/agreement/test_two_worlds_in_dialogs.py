@@ -42,6 +42,8 @@ from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
 from tests.harness.window.lockstep import LockstepBot
 from tests.harness.window.shown_things import shown_in, window_on
 
+pytestmark = pytest.mark.slow
+
 _SHARES = 4
 _EXPECTED_DIALOGS = {
     "vm.live-migrate-ask": "vm.live-migrate-ask",
@@ -110,7 +112,6 @@ def _dialog_names(world: list[Shown]) -> set[str]:
     return {shown.place.partition(" ")[0] for shown in world}
 
 
-@pytest.mark.extended
 def test_expand_disk_draws_no_size_that_was_not_read(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -121,7 +122,6 @@ def test_expand_disk_draws_no_size_that_was_not_read(
     assert not any("volume will have" in shown.text for shown in first)
 
 
-@pytest.mark.thorough
 def test_import_marks_the_hardware_of_an_original_whose_disks_were_read(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -132,7 +132,6 @@ def test_import_marks_the_hardware_of_an_original_whose_disks_were_read(
     assert any("1 processor (assumed)" in shown.text for shown in first)
 
 
-@pytest.mark.thorough
 def test_import_of_unread_files_gives_no_copy_time(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -145,7 +144,6 @@ def test_import_of_unread_files_gives_no_copy_time(
     assert any("Not known copy time" in shown.text for shown in first)
 
 
-@pytest.mark.thorough
 def test_import_claims_nothing_of_a_vm_whose_node_did_not_answer(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -155,7 +153,6 @@ def test_import_claims_nothing_of_a_vm_whose_node_did_not_answer(
     assert not [shown.text for shown in first if "no disk" in shown.text or shown.text == "ELM (best)"]
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("share", range(_SHARES))
 def test_every_dialog_marks_what_rests_on_a_stand_in(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path, share: int
@@ -171,7 +168,6 @@ def test_every_dialog_marks_what_rests_on_a_stand_in(
     assert _dialog_names(first) >= expected
 
 
-@pytest.mark.thorough
 def test_dialogs_of_a_pool_mark_what_rests_on_a_stand_in(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -181,7 +177,6 @@ def test_dialogs_of_a_pool_mark_what_rests_on_a_stand_in(
     assert "pool.new-volume" in _dialog_names(first)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     "entered", [EnterCopyTime(SanId(0), 100 * 10**9, 2400.0), ENTERED_SPEED], ids=["copy", "speed"]
 )

@@ -36,6 +36,8 @@ from tests.harness.window.lockstep import LockstepBot
 from tests.harness.window.shown_things import shown_in, window_on
 from tests.harness.window.user_actions import cluster_of, select_object
 
+pytestmark = pytest.mark.slow
+
 _PARTLY_READ = ("WEB", "ELM", "Spare")
 _FIVE_MINUTES_NS = 300 * 10**9
 
@@ -107,7 +109,6 @@ def _faults(
     return unmarked_differences(first, second)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", SWEPT_INVENTORIES)
 def test_every_tab_marks_what_rests_on_a_stand_in(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path, name: str
@@ -118,7 +119,6 @@ def test_every_tab_marks_what_rests_on_a_stand_in(
     assert not faults, "\n".join(faults)
 
 
-@pytest.mark.thorough
 def test_tabs_mark_what_stays_made_up_after_the_speed_of_storage_is_entered(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -127,8 +127,6 @@ def test_tabs_mark_what_stays_made_up_after_the_speed_of_storage_is_entered(
     assert not faults, "\n".join(faults)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_tabs_of_a_pool_mark_the_drives_that_were_made_up(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:
@@ -136,8 +134,6 @@ def test_tabs_of_a_pool_mark_the_drives_that_were_made_up(
     assert not faults, "\n".join(faults)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_result_of_a_migration_marks_what_rests_on_assumed_memory(
     qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
 ) -> None:

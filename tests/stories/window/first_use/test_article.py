@@ -58,7 +58,7 @@ LAB = "Two-node test lab"
 NODE2 = NodeId(1)
 _FRAME = QMargins(4, 36, 4, 4)
 
-pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
 
 class Sight(NamedTuple):
@@ -381,8 +381,7 @@ def _essentials(user: Newcomer) -> dict[str, object]:
     return essentials
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("back_to", [12, pytest.param(1, marks=pytest.mark.release)])
+@pytest.mark.parametrize("back_to", [12, 1])
 def test_tour_goes_forward_backward_and_forward_again_and_leaves_nothing_behind(user: Newcomer, back_to: int) -> None:
     """The trainer clicks through the tour. A remote then goes back to the start of a chapter, and on to the end."""
     if back_to == 1:
@@ -426,7 +425,6 @@ def test_tour_goes_forward_backward_and_forward_again_and_leaves_nothing_behind(
     assert [key for key in remembered if "geometry" in key or key.startswith(("export/", "graphs/span"))] == []
 
 
-@pytest.mark.thorough
 def test_back_pressed_several_times_without_waiting_ends_on_the_right_step(user: Newcomer) -> None:
     tour = _tour(user)
     _choose(user, 2)
@@ -437,7 +435,6 @@ def test_back_pressed_several_times_without_waiting_ends_on_the_right_step(user:
     assert user.bridge.pace.playing
 
 
-@pytest.mark.thorough
 def test_back_shows_only_the_result_and_keeps_a_branch_only_for_the_users_change(user: Newcomer) -> None:
     presenter = _tour(user).presenter
     _choose(user, 2)
@@ -464,7 +461,6 @@ def test_back_shows_only_the_result_and_keeps_a_branch_only_for_the_users_change
     user.until(lambda: dialog.frameGeometry().top() >= 0)
 
 
-@pytest.mark.thorough
 def test_summary_repeats_a_chapter_and_leads_to_the_next_things(user: Newcomer) -> None:
     tour = _tour(user)
     _choose(user, 12)
@@ -487,7 +483,6 @@ def test_summary_repeats_a_chapter_and_leads_to_the_next_things(user: Newcomer) 
     _watch_chapter(user, 2)
 
 
-@pytest.mark.thorough
 def test_work_outside_the_tour_is_not_undone(user: Newcomer) -> None:
     def rename(old: str, new: str) -> None:
         user.app.window.context.submit((RenameVm(user.vm(old).id, new),))
@@ -513,7 +508,6 @@ def test_work_outside_the_tour_is_not_undone(user: Newcomer) -> None:
     assert "Closed" in user.vm_names()
 
 
-@pytest.mark.thorough
 def test_dialog_with_a_graph_fills_a_large_screen(user: Newcomer, monkeypatch: pytest.MonkeyPatch) -> None:
     screen = QRect(QPoint(), QSize(1920, 1040))
     use_screen(monkeypatch, screen.size())
@@ -525,9 +519,7 @@ def test_dialog_with_a_graph_fills_a_large_screen(user: Newcomer, monkeypatch: p
     assert dialog.width() > 1600 and dialog.height() > 950
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(4 if IS_LONG else 1))
-@pytest.mark.release
 def test_chapters_work_in_any_order(user: Newcomer, seed: int) -> None:
     """With the walk from the front, the reverse order has each chapter before and after each other one."""
     numbers = list(reversed(SIGHTS))
@@ -550,7 +542,6 @@ def test_step_goes_on_from_what_the_trainer_has_done_in_its_dialog(user: Newcome
     assert len(user.vm("FS01").disks) == 3
 
 
-@pytest.mark.thorough
 def test_graph_opens_with_a_whole_build_in_its_past(user: Newcomer) -> None:
     _choose(user, 4)
     chart = user.sees(DynamicMemoryDialog).graphs.chart
@@ -559,7 +550,6 @@ def test_graph_opens_with_a_whole_build_in_its_past(user: Newcomer) -> None:
     assert max(assigned_bytes) > 2 * min(assigned_bytes)
 
 
-@pytest.mark.thorough
 def test_export_can_be_repeated_and_is_deleted_with_the_tour(user: Newcomer) -> None:
     folders = []
     for _ in range(2):
@@ -570,8 +560,6 @@ def test_export_can_be_repeated_and_is_deleted_with_the_tour(user: Newcomer) -> 
     assert not any(folder.parent.exists() for folder in folders)
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_button_leads_back_from_every_detour(user: Newcomer) -> None:
     tour = _tour(user)
     _press(user, "Start the tour")
@@ -631,7 +619,6 @@ def test_button_leads_back_from_every_detour(user: Newcomer) -> None:
     assert tour.isVisible()
 
 
-@pytest.mark.thorough
 def test_tour_says_that_it_opens_another_lab(newcomer: Newcomer) -> None:
     window = newcomer.app.window
     window.services.open_sample("small-business")

@@ -14,13 +14,14 @@ from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.graph_dialog import GraphDialog
 from tests.harness.window.every_dialog import dialogs_of
 
+pytestmark = pytest.mark.slow
+
 _TYPICAL = replace(FIRST_PLAN, nodes=2, volumes=2, machines=(VmGroup("desktop", 1),))
 _PLANS = {"typical": _TYPICAL, "test lab": TEST_LAB_PLAN}
 _SIZES = (" MB", " GB", " TB", " full")
 """Many warnings have no code. Those about space or memory are found by the sizes that they name."""
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("plan", _PLANS)
 def test_no_dialog_warns_about_space_or_memory_at_its_defaults(qtbot, furnished, monkeypatch, plan):
     monkeypatch.setattr(QDesktopServices, "openUrl", lambda _: True)

@@ -22,10 +22,11 @@ from tests.harness.window.card_actions import drag_over, drop_on
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import is_accepted, run_command, select_object, trigger
 
+pytestmark = pytest.mark.slow
+
 LAB = "Medium business"
 
 
-@pytest.mark.thorough
 def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer) -> None:
     user, window = newcomer, newcomer.app.window
     page = " ".join(shipped_file("guide/1-get-started/1-first-five-minutes.md").read_text(encoding="utf-8").split())
@@ -129,7 +130,6 @@ def test_dynamic_memory_and_import_have_something_to_show_at_the_first_try(newco
     assert recent_sources() == []
 
 
-@pytest.mark.thorough
 def test_larger_text_reaches_cards_and_axes_and_is_remembered(newcomer: Newcomer) -> None:
     user, window = newcomer, newcomer.app.window
     user.opens("welcome article-lab", "Two-node test lab")

@@ -36,6 +36,8 @@ from tests.harness.window.user_actions import (
     visible_widget,
 )
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
@@ -67,7 +69,6 @@ def test_lab_opens_with_nodes_vms_and_volumes_in_view_and_no_text_cut(furnished:
         assert cut_texts(header) == []
 
 
-@pytest.mark.thorough
 def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("small-business"))
     cluster = cluster_of(app)
@@ -95,7 +96,6 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     assert first == f"If {source} fails, the VM restarts on {target} in {seconds} s"
 
 
-@pytest.mark.thorough
 def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, furnished: Furnish) -> None:
     app = _medium(furnished)
     cluster = cluster_of(app)
@@ -125,7 +125,6 @@ def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, 
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(0)].state is VolumeState.REDIRECTED)
 
 
-@pytest.mark.thorough
 def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None:
     app = _medium(furnished)
     cluster = cluster_of(app)
@@ -152,7 +151,6 @@ def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None
     assert (cluster.auto_balancer.level, cluster.load_watch.mode) == (BalancerLevel.HIGH, WatchMode.OFF)
 
 
-@pytest.mark.thorough
 def test_settings_of_several_nodes_give_all_the_first_ones_value_once_it_is_entered(
     qtbot: QtBot, furnished: Furnish
 ) -> None:

@@ -15,12 +15,12 @@ from hvgui.requests.vms.lifecycle import PauseVm
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import run_command, select_object
 
+pytestmark = pytest.mark.slow
+
 FIRST = ("welcome todays-business", "Medium business")
 TOUR = ("welcome article-lab", "Two-node test lab")
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens(*FIRST)
@@ -41,8 +41,6 @@ def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: New
     assert graphs.isVisible()
 
 
-@pytest.mark.thorough
-@pytest.mark.release
 def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcomer) -> None:
     user, window = newcomer, newcomer.app.window
     user.opens(*FIRST)
@@ -65,7 +63,6 @@ def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcome
     assert window.controls.tour.isVisible()
 
 
-@pytest.mark.thorough
 def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newcomer) -> None:
     user, app = newcomer, newcomer.app
     user.opens(*TOUR)
@@ -90,7 +87,6 @@ def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newco
     assert app.window.time_row.paused.isVisible()
 
 
-@pytest.mark.thorough
 def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer) -> None:
     user = newcomer
     for way, word in (("read-cluster", "Read"), ("connect", "Connect")):
@@ -107,7 +103,6 @@ def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer)
     assert user.bridge.following.is_practice
 
 
-@pytest.mark.thorough
 def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens(*TOUR)
@@ -128,7 +123,6 @@ def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer:
     user.until(lambda: details.ref == Ref(Kind.SERVICES))
 
 
-@pytest.mark.thorough
 def test_whatever_pauses_the_clock_says_so(newcomer: Newcomer) -> None:
     user, window = newcomer, newcomer.app.window
     user.opens(*TOUR)

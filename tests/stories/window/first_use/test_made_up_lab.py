@@ -12,8 +12,9 @@ from hvgui.gui.shell.application import Application
 from tests.harness.window.user_actions import run_command, select_object, visible_widget
 from tests.harness.window.walked_labs import MadeUpLab
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.thorough
+
 def test_dialogs_about_hardware_do_not_mention_a_real_cluster(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

@@ -19,7 +19,7 @@ from hvgui.shipped import shipped_file
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import select_object
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _opens(user: Newcomer, suggestion: str) -> tuple[JobDialog, LiveChart]:

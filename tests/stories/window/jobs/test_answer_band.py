@@ -13,6 +13,8 @@ from hvgui.gui.widgets.controls import vbox
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.drawn_text import drawn_text
 
+pytestmark = pytest.mark.slow
+
 FIGURES = (Figure("2 s", "left"), Figure("1.1 GB/s", "speed"), Figure("1.4 GB", "to copy"))
 RUNNING = Brief("Copying changes, pass 3", Rating.IN_PROGRESS, outcome="Clients won't notice.", figures=FIGURES)
 REFUSAL = Brief("Can't migrate SQL01 to NODE2, because it has too little memory. Select another node.", Rating.BAD)

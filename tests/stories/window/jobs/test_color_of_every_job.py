@@ -29,6 +29,8 @@ from tests.harness.long_form import IS_LONG
 from tests.harness.window.job_commands import VM, jobs_of_pool, jobs_of_san, open_job_dialog
 from tests.harness.window.user_actions import cluster_of, press_main
 
+pytestmark = pytest.mark.slow
+
 _MAX_HEADLINE_CHARACTERS = 40
 _MAX_QUIET_CHARACTERS = 60
 _WITH_LONGER_ANSWERS = (
@@ -88,7 +90,6 @@ def _too_many_words(brief):
     return quiet_line if len(quiet_line) > _MAX_QUIET_CHARACTERS else ""
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(8 if IS_LONG else 1))
 @pytest.mark.parametrize("condition", CONDITIONS)
 @pytest.mark.parametrize(
@@ -154,7 +155,6 @@ def _extends_volume(app):
     app.bridge.submit(ExtendVolume(volume.id, volume.size_bytes + 500 * GIB))
 
 
-@pytest.mark.thorough
 def test_checkpoint_that_pauses_its_vm_is_red_before_and_after(qtbot, furnished):
     app, dialog = _takes_checkpoint(qtbot, furnished)
     app.session.skip_to(600 * NANOSECONDS)
@@ -163,7 +163,6 @@ def test_checkpoint_that_pauses_its_vm_is_red_before_and_after(qtbot, furnished)
     qtbot.waitUntil(lambda: _answer(dialog) == ("VM00 was paused", Rating.WARNING))
 
 
-@pytest.mark.thorough
 def test_checkpoint_turns_green_when_its_volume_is_extended_in_time(qtbot, furnished):
     app, dialog = _takes_checkpoint(qtbot, furnished)
     _extends_volume(app)
@@ -205,7 +204,6 @@ def _is_told(problem, dialog):
     return problem.message in brief.text
 
 
-@pytest.mark.thorough
 def test_no_answer_drops_a_warning_of_its_request(qtbot, furnished):
     app = furnished(_lab_with_faults_that_only_warn())
     dropped = []

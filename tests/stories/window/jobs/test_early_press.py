@@ -16,6 +16,8 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.requests.vms.lifecycle import PauseVm
 from tests.harness.window.newcomer import Newcomer
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def user(qtbot, furnished) -> Newcomer:

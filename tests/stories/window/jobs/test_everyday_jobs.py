@@ -17,6 +17,8 @@ from hvgui.gui.widgets.graph_dialog import GraphDialog
 from tests.harness.window.cut_text import cut_texts
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, wait_for_color
 
+pytestmark = pytest.mark.slow
+
 
 class Day:
     """The window and the user's actions."""
@@ -70,7 +72,6 @@ def day(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> Day:
     return Day(qtbot, furnished(sample("small-business")))
 
 
-@pytest.mark.thorough
 def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     cluster = cluster_of(day.app)
     running, off = day.vm(VmState.RUNNING), day.vm(VmState.OFF)

@@ -15,6 +15,8 @@ from tests.harness.window.page_checks import MIN_PICTURE_PIXELS, height_in_sight
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 GRAPHS = {
     "vm.live-migrate-ask": lambda graphs: graphs,  # The passes and the graph below them are one picture.
     "vm.add-disk": lambda graphs: graphs.stage,  # So are the phases and the space on the volume.
@@ -35,7 +37,6 @@ def _views(dialog):
     return [button for button in buttons if button.isCheckable() and button.isVisible()]
 
 
-@pytest.mark.quick_cases("file.import-vm")
 @pytest.mark.parametrize("command", GRAPHS)
 def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, monkeypatch, tmp_path, command):
     use_screen(monkeypatch, LAPTOP)

@@ -26,6 +26,8 @@ from tests.harness.request_cases.disk_cases import Grove
 from tests.harness.window.migrate_dialog import open_migrate_dialog
 from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 
 def _spoil(content):
     del vm_entry(content, "NESTED")["HardDrives"]
@@ -57,7 +59,6 @@ def _words_in(widget):
     return " ".join(label.text() for label in widget.findChildren(QLabel) if label.isVisible())
 
 
-@pytest.mark.quick_cases("NESTED-No disks of NESTED were read")
 @pytest.mark.parametrize(("name", "words"), [("NESTED", "No disks of NESTED were read"), ("WEB", "has a parent disk")])
 def test_copy_of_unread_files_is_not_green_even_after_a_disk_was_added(qtbot, grove, opened, name, words):
     grove.carry_out(grove.adding(name))
@@ -68,19 +69,16 @@ def test_copy_of_unread_files_is_not_green_even_after_a_disk_was_added(qtbot, gr
     assert dialog.answer.brief.rating is Rating.UNKNOWN
 
 
-@pytest.mark.thorough
 def test_vm_that_no_node_can_host_leads_with_what_all_nodes_object_to(qtbot, opened):
     dialog = opened("vm.live-migrate-ask", "ERP")
     qtbot.waitUntil(lambda: dialog.answer.brief.rating is Rating.BAD)
     assert dialog.answer.brief.sentence.startswith("ASH can't access setup.iso")
 
 
-@pytest.mark.thorough
 def test_vm_that_has_to_be_shut_down_for_a_disk_is_not_said_to_keep_running(opened):
     assert "LEGACY is running." in _words_in(opened("vm.add-disk", "LEGACY"))
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("name", "words"), [("WEB", "doesn't answer"), ("NESTED", "wouldn't follow the demand")])
 def test_memory_that_cannot_follow_the_demand_is_told_once(qtbot, opened, name, words):
     dialog = opened("vm.memory", name)
@@ -89,7 +87,6 @@ def test_memory_that_cannot_follow_the_demand_is_told_once(qtbot, opened, name, 
     assert _words_in(dialog.answer).count(words) == 1
 
 
-@pytest.mark.thorough
 def test_node_that_is_down_has_no_available_memory(qtbot, grove, opened):
     dialog = opened("vm.memory", "WEB")
     assert "free on" in dialog.answer.brief.figures_text
@@ -98,7 +95,6 @@ def test_node_that_is_down_has_no_available_memory(qtbot, grove, opened):
     assert dialog.graphs.node_bar.isHidden()
 
 
-@pytest.mark.thorough
 def test_runbook_names_unfinished_steps_and_quotes_its_own_name(qtbot, furnished, grove, tmp_path):
     app = furnished(grove.cluster.record())
     spare = grove.vm("SPARE").id
@@ -150,7 +146,6 @@ def test_vms_of_one_name_are_told_apart_until_one_is_renamed(qtbot, furnished, g
     qtbot.waitUntil(lambda: in_tree() == {"WEB", "SHOP"})
 
 
-@pytest.mark.thorough
 def test_vm_with_a_namesake_has_the_label_of_the_tree_wherever_it_is_acted_on(qtbot, furnished, grove):
     web, twin = grove.vm("WEB"), replace(grove.vm("ERP"), name="WEB")
     grove.cluster.put(twin)
@@ -180,7 +175,6 @@ def test_vm_with_a_namesake_has_the_label_of_the_tree_wherever_it_is_acted_on(qt
     qtbot.waitUntil(lambda: names_in_views() == {"WEB"})
 
 
-@pytest.mark.thorough
 def test_start_asks_first_if_it_would_damage_the_disk_of_another_vm(furnished, tmp_path):
     def build_on_spare(content):
         parent = vm_entry(content, "SPARE")["HardDrives"][0]["Path"]
@@ -193,7 +187,6 @@ def test_start_asks_first_if_it_would_damage_the_disk_of_another_vm(furnished, t
     assert "damages the disks of WEB" in visible_widget(app, QuestionDialog).answer.text
 
 
-@pytest.mark.thorough
 def test_shut_down_asks_first_only_if_health_says_that_the_vm_will_not_start_again(qtbot, furnished, tmp_path):
     def lose_parent(content):
         parent = r"C:\ClusterStorage\Volume1\gold.vhdx"

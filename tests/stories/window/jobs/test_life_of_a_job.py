@@ -48,6 +48,8 @@ from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 from tests.harness.window.user_actions import is_accepted, press_main, run_command, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 
 def _crash_target(user, work):
     user.app.bridge.submit(CrashNode(work.target))
@@ -322,7 +324,6 @@ def user(request, qtbot, furnished, record):
     return JobUser(qtbot, furnished(sample(case.lab) if case.lab else record), case)
 
 
-@pytest.mark.thorough
 def test_job_goes_through_every_phase(user, qtbot):
     app = user.app
     job = user.opens_form()
@@ -407,7 +408,6 @@ def test_job_goes_through_every_phase(user, qtbot):
         assert user.rating is Rating.BAD
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("user", CASES_WITHOUT_LAB_TIME, indirect=True)
 def test_job_without_lab_time_shows_its_result_and_returns_to_its_form(user, qtbot):
     job = user.opens_form()
@@ -428,7 +428,6 @@ def test_job_without_lab_time_shows_its_result_and_returns_to_its_form(user, qtb
     assert user.dialog.form.first_field().isVisible()
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("user", ["drain", "shut down cluster"], indirect=True)
 def test_next_step_brings_the_nodes_back(user, qtbot):
     job = user.opens_form()
@@ -449,7 +448,6 @@ def test_next_step_brings_the_nodes_back(user, qtbot):
     assert job.next_step() is None
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("user", ["migrate"], indirect=True)
 def test_double_click_and_held_enter_send_the_job_and_leave_its_dialog_open(user):
     user.opens_form()
@@ -465,7 +463,6 @@ def test_double_click_and_held_enter_send_the_job_and_leave_its_dialog_open(user
     assert not user.has_dialog
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("user", ["extend", "replace drive", "shut down cluster"], indirect=True)
 def test_job_on_hardware_opens_after_the_lab_was_reopened(user, qtbot):
     job = user.opens_form()
@@ -481,7 +478,6 @@ def test_job_on_hardware_opens_after_the_lab_was_reopened(user, qtbot):
 
 
 @pytest.mark.checklist
-@pytest.mark.thorough
 def test_story_has_every_kind_of_job(qtbot, furnished):
     kinds = {GuestWriteJob}  # No command opens it. Its life is told in `test_try_the_drive.py`.
     app = furnished(sample("hyperconverged"))
@@ -504,7 +500,6 @@ def test_story_has_every_kind_of_job(qtbot, furnished):
 JOBS_WITH_TWO_FIGURES = ("migrate", "add disk", "import", "memory", "expand disk", "move storage", "new vm", "extend")
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(("scheme", "text_percent"), [("light", 100), ("dark", 130)])
 def test_answer_of_every_job_fits_a_laptop(qtbot, furnished, monkeypatch, scheme, text_percent):
     use_screen(monkeypatch, LAPTOP)
@@ -541,7 +536,6 @@ def _assert_answer_fits(qtbot, dialog, name):
         assert len(band.figure_row.shown) >= (1 if dialog.answer.brief.rating.is_trouble else 2), name
 
 
-@pytest.mark.thorough
 def test_checkpoint_of_a_vm_with_unread_writes_shows_examples_for_a_week(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), JobCase("vm.snapshot"))
     job = user.opens_form()
@@ -561,7 +555,6 @@ def test_checkpoint_of_a_vm_with_unread_writes_shows_examples_for_a_week(qtbot, 
     assert sizes_after_a_week() == [quiet_bytes, busy_bytes]
 
 
-@pytest.mark.thorough
 def test_checkpoint_on_a_full_volume_is_answered_with_its_own_size(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), JobCase("vm.snapshot"))
     cluster = user.app.bridge.cluster
@@ -574,7 +567,6 @@ def test_checkpoint_on_a_full_volume_is_answered_with_its_own_size(qtbot, furnis
     assert user.dialog.answer.brief.sentence.startswith(f"{volume.name} is almost full.")
 
 
-@pytest.mark.thorough
 def test_applying_a_checkpoint_shows_the_changes_that_are_lost_and_deleting_what_is_freed(qtbot, furnished):
     user = JobUser(qtbot, furnished(sample("todays-business")), JobCase("vm.merge-snapshots", vm="SQL01"))
     user.app.bridge.skip_to(NANOSECONDS)
@@ -611,7 +603,6 @@ def _assert_first_graph_is_in_view(user):
         assert_in_view(user.qtbot, dialog, graph.chart, MAIN_PLOT_HEIGHT)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", [*CASES, *CASES_WITHOUT_LAB_TIME])
 def test_graph_that_is_shown_first_is_in_view_at_the_defaults(qtbot, furnished, record, name):
     case = {**CASES, **CASES_WITHOUT_LAB_TIME}[name]
@@ -630,7 +621,6 @@ def test_graph_that_is_shown_first_is_in_view_at_the_defaults(qtbot, furnished, 
     _assert_first_graph_is_in_view(user)
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["move storage", "take checkpoint", "new vm", "add node", "extend", "export"])
 def test_job_on_a_followed_cluster_has_its_forecast_its_commands_and_a_rehearsal(qtbot, follow, name):
     app = follow(sample("todays-business")).app
@@ -646,7 +636,6 @@ def test_job_on_a_followed_cluster_has_its_forecast_its_commands_and_a_rehearsal
     user.dialog.close()
 
 
-@pytest.mark.quick_cases("memory")
 @pytest.mark.parametrize("user", JOBS_OF_A_VM, indirect=True)
 def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
     changes_the_vm = user.vm in user.opens_form().vms
@@ -660,7 +649,6 @@ def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
         qtbot.waitUntil(lambda: not user.dialog.buttons.main.isEnabled())
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("name", JOBS_OF_A_VM)
 def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
     app = furnished(record)
@@ -676,7 +664,6 @@ def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
         assert app.bridge.cluster.vms[task.vm].is_running
 
 
-@pytest.mark.thorough
 def test_result_of_a_job_without_a_form_has_its_commands_or_says_why_not(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), JobCase("vm.show-job", prepare=_standard_checkpoints))
     user.case.prepare(user)
@@ -706,7 +693,6 @@ def test_memory_change_without_restart_opens_after_the_lab_was_reopened(qtbot, f
     qtbot.waitUntil(lambda: job.phase is JobPhase.DRAFTING)
 
 
-@pytest.mark.thorough
 def test_axis_of_a_reopened_migration_begins_with_it(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), CASES["migrate"])
     job = user.opens_form()
@@ -720,7 +706,6 @@ def test_axis_of_a_reopened_migration_begins_with_it(qtbot, furnished, record):
     assert 0 <= lead_seconds < 0.05 * (drawing.end_seconds - drawing.start_seconds)
 
 
-@pytest.mark.thorough
 def test_reopened_import_knows_its_original(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), CASES["import"])
     user.opens_form()

@@ -27,6 +27,8 @@ from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.job_commands import FIRST_NODE, jobs_of_pool, jobs_of_san, open_job_dialog
 from tests.harness.window.user_actions import cluster_of, press, select_object, visible_widget
 
+pytestmark = pytest.mark.slow
+
 CLUSTER = Ref(Kind.CLUSTER)
 _PAGES = {
     "cluster.balance": CLUSTER,
@@ -54,7 +56,7 @@ _PRICES = {
 }
 """The harm that the user agrees to, as the second line tells it afterward."""
 _CASES = [
-    pytest.param(command, condition, origin, marks=() if command in _QUICK else pytest.mark.thorough)
+    (command, condition, origin)
     for command in _COMMANDS
     for condition in ("sound", "degraded")
     for origin in ("dialog", "elsewhere")
@@ -187,7 +189,6 @@ def test_every_job_has_a_case():
     )
 
 
-@pytest.mark.thorough
 def test_line_of_a_vm_has_its_own_part_of_a_drain(qtbot, furnished):
     app = furnished(san_lab("degraded", 0))
     watcher = Watcher(qtbot, app)
@@ -203,7 +204,6 @@ def test_line_of_a_vm_has_its_own_part_of_a_drain(qtbot, furnished):
     assert open_jobs_of(app.bridge).kept() == [dialog.job], "what the line adopts displaces no job of a dialog"
 
 
-@pytest.mark.thorough
 def test_line_of_a_node_has_the_harm_of_two_moves_and_tasks_opens_the_same_job(qtbot, furnished):
     app = furnished(_lab_for("vm.live-migrate-ask", "degraded"))
     line = app.window.panes.page.status_line
@@ -220,7 +220,6 @@ def test_line_of_a_node_has_the_harm_of_two_moves_and_tasks_opens_the_same_job(q
     assert open_jobs_of(app.bridge).kept() == [job], "the line doesn't delete what a dialog has taken over"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("earlier", [QuickMigrate(SUBJECT + 1, NodeId(1)), DrainNode(NodeId(0))], ids=["move", "drain"])
 def test_job_is_not_blamed_for_the_moves_of_an_earlier_job(earlier):
     world = new_world(san_lab("degraded", 0), seed=1)
@@ -239,7 +238,6 @@ def test_job_is_not_blamed_for_the_moves_of_an_earlier_job(earlier):
     assert SUBJECT + 1 in harmed_by(LiveMigrate(other.id, NodeId(1), queue=True)), "it may slow the other move down"
 
 
-@pytest.mark.thorough
 def test_failed_node_outranks_a_finished_job(qtbot, furnished):
     app = furnished(san_lab("sound", 0))
     watcher = Watcher(qtbot, app)
@@ -256,7 +254,6 @@ def test_failed_node_outranks_a_finished_job(qtbot, furnished):
     assert watcher.line.item_row.isVisible()
 
 
-@pytest.mark.thorough
 def test_lost_contact_outranks_a_finished_job_that_the_cluster_began(qtbot, follow):
     followed = follow(san_lab("sound", 0))
     line = followed.window.panes.page.status_line
@@ -274,7 +271,6 @@ def test_lost_contact_outranks_a_finished_job_that_the_cluster_began(qtbot, foll
     assert line.status.tone is Rating.WARNING
 
 
-@pytest.mark.thorough
 def test_rehearsed_revert_warns_of_a_domain_controller_as_the_real_step_does(qtbot, furnished, tmp_path):
     app = furnished(barely_read_record(tmp_path))
     vm = next(vm for vm in cluster_of(app).vms.values() if vm.name == "DC01")

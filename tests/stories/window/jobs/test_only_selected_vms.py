@@ -14,6 +14,8 @@ from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
 
+pytestmark = pytest.mark.slow
+
 SELECTED = (vm_ref(2), vm_ref(3))
 
 
@@ -29,7 +31,6 @@ def _subjects(command, dialog, cluster):
     return {vm.id for vm in cluster.vms.values() if vm.id in vms or vm.name in " ".join(texts)}
 
 
-@pytest.mark.thorough
 def test_no_command_opens_on_another_vm_than_the_selected_ones(qtbot, furnished, monkeypatch):
     monkeypatch.setattr(QDesktopServices, "openUrl", lambda _: True)
     # The others are the first and the last, and the smallest and the largest, so that any default picks one of them.
@@ -47,7 +48,6 @@ def test_no_command_opens_on_another_vm_than_the_selected_ones(qtbot, furnished,
     assert all(subjects[name] for name in ("vm.live-migrate-ask", "vm.memory", "cluster.compare"))
 
 
-@pytest.mark.thorough
 def test_new_vm_is_made_from_the_selected_template(furnished):
     templates = tuple(replace(small_vm(number, state=VmState.OFF), is_template=True) for number in range(2))
     app = furnished(small_record(templates))

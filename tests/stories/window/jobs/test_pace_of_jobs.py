@@ -13,7 +13,7 @@ from tests.harness.window.user_actions import run_command, select_object
 SAMPLE = "medium-business-6"
 FAST = 10.0
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 
 def _begin_copy(user, speed=1.0):

@@ -28,6 +28,8 @@ from tests.harness.window.user_actions import (
     wait_for_color,
 )
 
+pytestmark = pytest.mark.slow
+
 VM = VmId(0)
 MIGRATE = "vm.live-migrate-ask"
 _2019 = PROFILES["2019"]
@@ -93,7 +95,6 @@ def test_older_processor_is_refused_cured_and_migrated(qtbot, furnished):
     assert app.bridge.cluster.vms[VM].owner == 1
 
 
-@pytest.mark.thorough
 def test_other_manufacturer_has_one_row_and_moves_with_a_restart(qtbot, furnished):
     app = furnished(_with_processors("xeon-x5650", "opteron-2435"))
     dialog = _open(app, MIGRATE)
@@ -105,7 +106,6 @@ def test_other_manufacturer_has_one_row_and_moves_with_a_restart(qtbot, furnishe
     assert app.bridge.cluster.vms[VM].booted_vendor == "AMD"
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("event", ["cancel", "crash", "close", "skip"])
 def test_restart_for_compatibility_never_leaves_the_vm_off_unnoticed(qtbot, furnished, event):
     app = furnished(_with_processors("xeon-gold-6430", "xeon-e5540"))
@@ -149,7 +149,6 @@ def _crowded():
     return small_record(vms, nodes=3, profile=_2019)
 
 
-@pytest.mark.thorough
 def test_migration_without_memory_has_a_bar_for_each_node_and_makes_room(qtbot, furnished):
     app = furnished(_crowded())
     app.window.services.ask_migration((VM,), TaskKind.LIVE_MIGRATION, NodeId(1))
@@ -159,7 +158,6 @@ def test_migration_without_memory_has_a_bar_for_each_node_and_makes_room(qtbot, 
     _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Migrate VM01 to NODE1 first...")
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("gigabytes", [12, 28])
 def test_node_that_is_too_small_gets_enough_memory_and_leads_back(qtbot, furnished, gigabytes):
     record = small_record((small_vm(gigabytes=gigabytes),), profile=_2019)
@@ -181,7 +179,6 @@ def test_node_that_is_too_small_gets_enough_memory_and_leads_back(qtbot, furnish
     assert app.bridge.cluster.vms[VM].owner == 1
 
 
-@pytest.mark.thorough
 def test_one_of_several_vms_that_fits_nowhere_has_its_bars_when_selected(qtbot, furnished):
     record = _crowded()
     # The other VM is on the same node, so it frees no memory that the first could use.
@@ -198,7 +195,6 @@ def test_one_of_several_vms_that_fits_nowhere_has_its_bars_when_selected(qtbot, 
     qtbot.waitUntil(lambda: dialog.several_vms.overview.isVisible() and dialog.refusal.isHidden())
 
 
-@pytest.mark.thorough
 def test_more_memory_than_the_node_has_moves_the_vm_or_takes_less(qtbot, furnished):
     app = furnished(small_record((small_vm(), small_vm(1, gigabytes=20)), profile=_2019))
     dialog = _open(app, "vm.memory")
@@ -210,7 +206,6 @@ def test_more_memory_than_the_node_has_moves_the_vm_or_takes_less(qtbot, furnish
     assert dialog.form.startup.value == 16 * GIB
 
 
-@pytest.mark.thorough
 def test_disk_that_does_not_fit_extends_its_volume_far_enough(qtbot, furnished):
     app = furnished(small_record(profile=_2019))
     dialog = _open(app, "vm.add-disk")
@@ -220,7 +215,6 @@ def test_disk_that_does_not_fit_extends_its_volume_far_enough(qtbot, furnished):
     _follow_cure(qtbot, app, dialog, dialog.refusal.other_link, "Or: Extend Volume1...")
 
 
-@pytest.mark.thorough
 def test_copy_that_does_not_fit_extends_its_volume(qtbot, furnished):
     vm = small_vm()
     disk = replace(vm.disks[0], size_bytes=700 * GIB, file_bytes=600 * GIB)
@@ -237,7 +231,6 @@ def test_copy_that_does_not_fit_extends_its_volume(qtbot, furnished):
     _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Extend Volume1...")
 
 
-@pytest.mark.thorough
 def test_other_refusal_dims_the_usual_picture_until_it_is_cured(qtbot, furnished):
     app = furnished(small_record())
     dialog = _open(app, MIGRATE)

@@ -29,7 +29,7 @@ from tests.harness.inventories.harbor_mornings import inventory_file
 from tests.harness.window.migrate_dialog import is_judged, open_migrate_dialog
 from tests.harness.window.user_actions import label_text, run_command, select_object, visible_widget
 
-pytestmark = pytest.mark.thorough
+pytestmark = pytest.mark.slow
 
 _RISKS = {"harbor": "", "never migrated": "may notice on the real cluster", "name can't sign in": "sign in"}
 

@@ -16,10 +16,11 @@ from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.live_dialogs import right_click
 from tests.harness.window.user_actions import cluster_of, label_text, visible_widget
 
+pytestmark = pytest.mark.slow
+
 Furnish = Callable[[ClusterRecord], Application]
 
 
-@pytest.mark.thorough
 def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("todays-business"))
     right_click(qtbot, app, node_ref(NodeId(0)), "Drain...")

@@ -2,11 +2,14 @@
 
 import doctest
 
+import pytest
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.jobs import job
 from hvgui.gui.shell.application import Application
+
+pytestmark = pytest.mark.slow
 
 
 def test_example_of_a_job_runs_as_printed(qtbot: QtBot, styled_application: QApplication) -> None:
