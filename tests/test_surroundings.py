@@ -1,6 +1,7 @@
 """No test notices the fonts, language, time zone or paths of the computer that it runs on."""
 
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -8,6 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from hypothesis import given, settings, strategies
 
 from tests.harness.strictness import origins
 from tests.harness.window import lockstep
@@ -77,3 +79,19 @@ def test_no_story_notices_how_fast_this_computer_is() -> None:
     measuring = {path for path in sources if "time.thread_time()" in path.read_text(encoding="utf-8")}
     steadied = {Path(module.__file__).resolve() for module in lockstep.PACED_MODULES}
     assert measuring == steadied
+
+
+@pytest.mark.slow
+def test_no_example_is_taken_from_the_source() -> None:
+    """Otherwise a commit that adds a text or a number could fail a test that has nothing to do with it."""
+    drawn = set()
+
+    @settings(max_examples=300)
+    @given(strategies.text(min_size=12))
+    def draw(text: str) -> None:
+        drawn.add(text)
+
+    draw()
+    source = "".join(path.read_text(encoding="utf-8") for path in (HERE.parent / "hvgui").rglob("*.py"))
+    words = [text for text in drawn if re.search("[a-z]{4}", text)]
+    assert [text for text in words if f'"{text}"' in source] == []

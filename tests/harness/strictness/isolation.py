@@ -95,10 +95,11 @@ def use_hypothesis_profile() -> None:
         suppress_health_check=[HealthCheck.too_slow],
     )
     settings.load_profile("house")
-    # It would also try the constants in whichever of our modules have been imported so far. That depends on the order
-    # of the tests, and reading them takes seconds.
+    # It would also try the constants in our modules. Then any commit could change the examples of any test, and reading
+    # the modules takes seconds for each file.
     providers: Any = importlib.import_module("hypothesis.internal.conjecture.providers")
     providers.is_local_module_file = lambda _: False
+    providers.constants_from_imports = lambda _: providers.Constants()
 
 
 def use_fork_server() -> None:
