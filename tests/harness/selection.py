@@ -8,7 +8,6 @@ that uses the fixture `real` starts PowerShell, and gets the mark by itself.
 """
 
 import inspect
-import os
 import re
 import zlib
 from collections.abc import Generator
@@ -63,9 +62,6 @@ def pytest_configure(config: pytest.Config) -> None:
     has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
     if not (has_paths or config.option.all or config.option.markexpr or config.option.keyword):
         config.option.markexpr = ONLY_QUICK
-    if config.option.markexpr == ONLY_QUICK:
-        # PowerShell 7 needs a third less time without optimized code, unless it works for more than half a minute.
-        os.environ.setdefault("DOTNET_JITMinOpts", "1")
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:

@@ -18,7 +18,8 @@ QUIET = {
     "NO_COLOR": "1",
     "POWERSHELL_TELEMETRY_OPTOUT": "1",
     "POWERSHELL_UPDATECHECK": "Off",
-    # A run is too short to gain from .NET compiling its code a second time.
+    # A run is too short to gain from .NET optimizing its code, or compiling it a second time.
+    "DOTNET_JITMinOpts": "1",
     "DOTNET_TieredPGO": "0",
     "DOTNET_TC_CallCountingDelayMs": "100000",
     # Both slow down the start, which is most of a run.

@@ -14,15 +14,16 @@ from typing import Any, NamedTuple
 
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.core.cmdlet_modules import qualified_name
+from tests.harness.inventories.collector_runs import QUIET
 from tests.harness.powershell.program import COMMAND, POWERSHELL, isolated, quotable
 from tests.harness.powershell.releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
 PWSH = POWERSHELL
 _CLUSTER = quotable(Path(__file__).with_name("mock_cluster.ps1"))
 _SERVER = _CLUSTER.with_name("mock_server.ps1")
-_QUIET = {"POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off", "NO_COLOR": "1"}
-# These cost more than they gain here.
-_QUIET |= {"DOTNET_TieredPGO": "0", "DOTNET_gcConcurrent": "0", "DOTNET_EnableWriteXorExecute": "0"}
+_OF_SERVER = {"POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off", "NO_COLOR": "1"}
+# These cost more than they gain here. Unlike a single run, the server works long enough to gain from optimized code.
+_OF_SERVER |= {"DOTNET_TieredPGO": "0", "DOTNET_gcConcurrent": "0", "DOTNET_EnableWriteXorExecute": "0"}
 _TYPES = {
     **{name: name for name in ("String", "Int16", "Int32", "Int64", "UInt16", "UInt32", "UInt64", "Guid", "Hashtable")},
     "Boolean": "bool",
@@ -79,7 +80,7 @@ class MockCluster:
         self._libraries: dict[str, str] = {}
         command = [*COMMAND, "-InputFormat", "None", "-Command", f". '{_SERVER}'"]
         self._process = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=os.environ | isolated(_QUIET)
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=os.environ | isolated(_OF_SERVER)
         )
 
     def close(self) -> None:
@@ -187,7 +188,7 @@ def mock_module(folder: Path, state: dict[str, Any], script: str, profile: str) 
     )
     module.parent.mkdir()
     module.write_text("\n".join(lines), encoding="utf-8")
-    return _QUIET | {"PSModulePath": str(folder)}
+    return QUIET | {"PSModulePath": str(folder)}
 
 
 def _mocks(script: str, profile: str, without: set[str]) -> dict[str, str]:
