@@ -3,6 +3,9 @@
 from functools import cache
 from pathlib import Path
 
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.real_cluster.practice.imperfect import LARGE_VM, STOPPED_VM, imperfect_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
@@ -18,14 +21,23 @@ from tests.harness.real_cluster.scripted_steps import add_export
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
 SILENT_NODE = "HV03"
-_record = cache(imperfect_record)
+
+
+@cache
+def _record(*, is_large: bool) -> ClusterRecord:
+    """The small cluster has every trouble of the large one, and lacks the hundreds of equal VMs that have none."""
+    record = imperfect_record()
+    if is_large:
+        return record
+    vms = tuple(vm for vm in record.vms if vm.name == STOPPED_VM or not vm.name.startswith("LAB"))
+    return replace(record, vms=vms)
 
 
 class HarshCluster(CarriedCluster):
     """A colleague moves the large VM on HV04, a VM there is being backed up, and a role is stopped."""
 
-    def __init__(self, recording: Path, record=None) -> None:
-        simulated = self.simulated = SimulatedCluster(record or _record())
+    def __init__(self, recording: Path, *, is_large: bool = False) -> None:
+        simulated = self.simulated = SimulatedCluster(_record(is_large=is_large))
         assert simulated.apply(MoveStorage(self.true_vm(LARGE_VM).id, 3)).accepted
         self.back_up(self.true_vm("APP04"))
         super().__init__(recording, SteppedSource(simulated))

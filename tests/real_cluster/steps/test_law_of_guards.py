@@ -72,6 +72,8 @@ _CASES = CASES | {
 _CAN_RUIN_OTHERS = (Kind.EXPAND_DISK, Kind.DELETE_CHECKPOINT, Kind.REVERT, Kind.APPLY_CHECKPOINT)
 _NEED_ACCEPTING = {Kind.DRAIN: {"weak-drive"}} | {kind: {"unreadable-vm", "silent-node"} for kind in _CAN_RUIN_OTHERS}
 """No other step is held up by a trouble elsewhere."""
+_AMONG_400_VMS = (Kind.MIGRATE, Kind.DRAIN, Kind.EXPAND_DISK, Kind.NEW_VM)
+"""One step each that asks about its own VM, a node's VMs, the files of all VMs, and the names of all."""
 
 
 @pytest.fixture(scope="module")
@@ -102,7 +104,7 @@ def test_every_kind_has_a_case_or_a_reason():
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 @pytest.mark.parametrize("kind", _CASES, ids=lambda kind: kind.value)
 def test_a_confirmed_step_holds_and_all_forms_have_its_guards(kind, mocks, tmp_path):
-    with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec")) as harsh:
+    with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec", is_large=kind in _AMONG_400_VMS)) as harsh:
         request = _request(harsh, kind)
         obstacles = ()
         try:
@@ -163,7 +165,7 @@ def _finds_users(harsh):
 @pytest.mark.slow
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 def test_search_among_400_vms_may_take_long_but_a_gap_in_it_sends_nothing(mocks, tmp_path):
-    with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec")) as harsh:
+    with contextlib.closing(HarshCluster(tmp_path / "harsh.hvrec", is_large=True)) as harsh:
         proposal = _finds_users(harsh)
         # Without WMI's lists, each VM is asked apart.
         assert script_result(harsh.run(mocks, proposal, noSettingData=True), 1).end is ScriptEnd.FINISHED
