@@ -1,14 +1,21 @@
 """Windows paths are taken apart in the same way with and without the prefix for long paths."""
 
 import re
+from collections.abc import Iterator
 from pathlib import Path
 
 import msgspec
 import pytest
 
 from hvgui import Lab
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values import windows_paths
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.storage.shared_volumes import RemoveSharedVolume
+from hvgui.requests.vms.create_and_delete import DeleteVm
 
 INVENTORIES = sorted((Path(__file__).parents[2] / "data" / "inventories").glob("*.json"))
 INVENTORIES += sorted((Path(__file__).parents[3] / "resources" / "samples").glob("*.json"))
@@ -65,22 +72,41 @@ def without_prefixes(value: object) -> list[str]:
     return text.replace("\\\\\\\\?\\\\", "").splitlines()
 
 
-def answers(path: Path) -> list[object]:
+def written_with_long_paths(plain: Path, folder: Path) -> Path:
+    inventory = msgspec.json.decode(plain.read_text("utf-8-sig"))
+    inventory["vms"] = with_long_paths(inventory["vms"])
+    prefixed = folder / plain.name
+    prefixed.write_bytes(msgspec.json.encode(inventory))
+    return prefixed
+
+
+def requests_on_files(cluster: Cluster) -> Iterator[Request]:
+    yield from map(RemoveSharedVolume, cluster.volumes)
+    for vm in list(cluster.vms)[:3]:
+        yield from (MoveStorage(vm, volume) for volume in cluster.volumes)
+        yield DeleteVm(vm, delete_files=True)
+
+
+def checked(path: Path) -> list[object]:
+    record = import_inventory(path).record
+    cluster = Cluster(record)
+    problems = [problem for request in requests_on_files(cluster) for problem in request.check(cluster)]
+    return [*without_prefixes(record.vms), *((problem.code, problem.severity) for problem in problems)]
+
+
+def forecast_ratings(path: Path) -> list[Rating]:
     lab = Lab.load(path)
-    found: list[object] = [without_prefixes(import_inventory(path).record.vms)]
-    found += [lab.forecast("remove-csv", volume=volume.name).brief.rating for volume in lab.volumes]
-    for vm in list(lab.vms)[:3]:
-        found += [lab.forecast("move-storage", vm=vm.name, volume=volume.name).brief.rating for volume in lab.volumes]
-        found.append(lab.forecast("delete-vm", vm=vm.name, delete_files=True).brief.rating)
-    return found
+    return [lab.forecast(request).brief.rating for request in requests_on_files(lab.world.cluster)]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("plain", INVENTORIES, ids=lambda path: path.stem)
-def test_cluster_is_the_same_when_its_vms_have_long_paths(plain: Path, tmp_path: Path) -> None:
-    inventory = msgspec.json.decode(plain.read_text("utf-8-sig"))
-    inventory["vms"] = with_long_paths(inventory["vms"])
-    prefixed = tmp_path / plain.name
-    prefixed.write_bytes(msgspec.json.encode(inventory))
-    for found, expected in zip(answers(prefixed), answers(plain), strict=True):
-        assert found == expected
+def test_vms_and_checks_are_the_same_with_long_paths(plain: Path, tmp_path: Path) -> None:
+    assert checked(written_with_long_paths(plain, tmp_path)) == checked(plain)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["unsound", "neglected-pool", "one-host"])
+def test_forecasts_are_the_same_with_long_paths(name: str, tmp_path: Path) -> None:
+    (plain,) = (path for path in INVENTORIES if path.stem == name)
+    assert forecast_ratings(written_with_long_paths(plain, tmp_path)) == forecast_ratings(plain)

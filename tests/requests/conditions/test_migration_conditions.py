@@ -1,5 +1,7 @@
 """Every condition of Migrate is refused, warned of or named as unknown, and a sound VM stays quiet."""
 
+from collections.abc import Sequence
+from itertools import permutations
 from pathlib import Path
 
 import pytest
@@ -23,13 +25,14 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm
 from tests.harness.answers.rated_hosts import rate_targets
 from tests.harness.inventories.collected_inventories import cluster_of
-from tests.harness.inventories.less_knowledge import FAILURES
+from tests.harness.inventories.less_knowledge import FAILURES, Json
 from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.request_cases.migration_cases import (
     ASH,
     CASES,
     ELM,
     ERP,
+    LARGE,
     MIGRATION,
     NO_SPANNING,
     OAK,
@@ -38,9 +41,15 @@ from tests.harness.request_cases.migration_cases import (
     of_vm,
 )
 
+PASSED = ConditionState.PASSED
 NEVER_KNOWN = {"M3", "M17", "M22", "M25"}
 NOT_IN_INVENTORY = {"M7", "M8"}
 """It has neither the links of the adapters nor each node's access to the volumes."""
+
+
+def key_of(name: str) -> str:
+    """Return the condition that a case breaks."""
+    return name.split(maxsplit=1)[0]
 
 
 def checked(cluster: Cluster, request: Request = MIGRATION) -> dict[str, CheckedCondition]:
@@ -67,7 +76,7 @@ def test_every_condition_has_a_case() -> None:
 @pytest.mark.slow(but=["M1"])
 @pytest.mark.parametrize("name", CASES)
 def test_condition_is_told_and_its_fix_ends_it(name: str, tmp_path: Path) -> None:
-    case, key = CASES[name], name.split(maxsplit=1)[0]
+    case, key = CASES[name], key_of(name)
     lab = case.lab(tmp_path)
     cluster = lab.world.cluster
     row, problems = checked(cluster)[key], MIGRATION.check(cluster)
@@ -117,22 +126,61 @@ def test_older_inventory_stays_quiet_and_says_what_it_cannot_tell(tmp_path: Path
     assert unknown_keys(cluster) - NEVER_KNOWN - NOT_IN_INVENTORY == {"M13", "M15", "M19", "M20", "M23"}
 
 
+def inventory_with(names: Sequence[str]) -> Json:
+    content = realistic_inventory(CASES[names[0]].release)
+    for name in names:
+        for change in CASES[name].changes:
+            change(content)
+    return content
+
+
+def rows_in_doubt(content: Json, folder: Path) -> dict[str, CheckedCondition]:
+    return {key: row for key, row in checked(cluster_of(content, folder)).items() if row.state is not PASSED}
+
+
+@pytest.fixture(scope="module")
+def independent_groups(tmp_path_factory: pytest.TempPathFactory) -> list[list[str]]:
+    """The cases in groups that can share an inventory, because none of them shows in the row of another."""
+    folder = tmp_path_factory.mktemp("groups")
+    alone = {name: rows_in_doubt(case.inventory(), folder) for name, case in CASES.items() if not case.is_busy}
+
+    def are_independent(names: list[str]) -> bool:
+        # One of the failures takes the largest VM away, so a larger ERP makes that another failure.
+        if len({(CASES[name].release, LARGE in CASES[name].changes) for name in names}) > 1:
+            return False
+        sound = rows_in_doubt(realistic_inventory(CASES[names[0]].release), folder)
+        if any(alone[one].get(key_of(other)) != sound.get(key_of(other)) for one, other in permutations(names, 2)):
+            return False
+        together = rows_in_doubt(inventory_with(names), folder)
+        return all(together.get(key_of(name)) == alone[name][key_of(name)] for name in names)
+
+    groups: list[list[str]] = []
+    for name in alone:
+        group = next((group for group in groups if are_independent([*group, name])), None)
+        if group is None:
+            groups.append([name])
+        else:
+            group.append(name)
+    return groups
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [name for name, case in CASES.items() if not case.is_busy])
-def test_no_failed_query_lets_a_broken_condition_pass(name: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize("query", FAILURES)
+def test_no_failed_query_lets_a_broken_condition_pass(
+    query: str, independent_groups: list[list[str]], tmp_path: Path
+) -> None:
     passing = []
-    for query, fail in FAILURES.items():
-        content = CASES[name].inventory()
-        content["problems"] = [{"where": where} for where in fail(content)]
+    for names in independent_groups:
+        content = inventory_with(names)
+        content["problems"] = [{"where": where} for where in FAILURES[query](content)]
         if not content["problems"]:
             continue
         cluster = cluster_of(content, tmp_path)
         erp = next((vm.id for vm in cluster.vms.values() if vm.name == "ERP"), None)
         if erp is None:
             continue
-        row = checked(cluster, LiveMigrate(erp, ELM)).get(name.split(maxsplit=1)[0])
-        if row is not None and row.state is ConditionState.PASSED:
-            passing.append(query)
+        passed_keys = {key for key, row in checked(cluster, LiveMigrate(erp, ELM)).items() if row.state is PASSED}
+        passing += [name for name in names if key_of(name) in passed_keys]
     assert passing == []
 
 
