@@ -2,7 +2,6 @@
 
 Each seed draws a tight lab, in which a user goes through the four dialogs, Move storage and New VM with random values.
 Some jobs are canceled, and then sent again. The laws of `card_laws.py` are checked meanwhile, as in every story.
-With nine jobs in each lab, the test command tries 18, CI about 70, and a release 504.
 """
 
 from collections.abc import Callable, Iterator
@@ -21,6 +20,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from tests.harness.clusters.tight_labs import tight_lab
+from tests.harness.long_form import short_or_long
 from tests.harness.window.drawn_inputs import fill_at_random
 from tests.harness.window.lockstep import finish_deferred_work
 from tests.harness.window.promises import Promise, broken_promises, left_by_cancel
@@ -28,7 +28,7 @@ from tests.harness.window.user_actions import press_main
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("forecasts_in_this_process")]
 
-_LAB_COUNT = 56
+_LAB_COUNT = short_or_long(6, 56)
 _JOBS = (
     ("vm.live-migrate-ask", (1, 1)),
     ("vm.live-migrate-ask", (2, 3)),

@@ -24,6 +24,7 @@ from hvgui.requests.failover_rules.restarts import restarts_after
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.clusters.changed_clusters import NODE1, NODE2, change, change_nodes, cluster_of, vm_on
 from tests.harness.clusters.tight_clusters import tight_cluster
+from tests.harness.long_form import short_or_long
 
 SHRUNK = vm_on(
     NODE1, 0, memory=GuestMemory(MemorySettings(8 * GIB, GIB, 8 * GIB, dynamic=True)), assigned_bytes=2 * GIB
@@ -181,7 +182,7 @@ def _answers(cluster: Cluster) -> list:
 
 
 @pytest.mark.slow(but=["1", "2"])
-@pytest.mark.parametrize("seed", range(60))
+@pytest.mark.parametrize("seed", range(short_or_long(20, 60)))
 def test_answers_after_edits_of_disks_are_those_of_a_new_cluster(seed: int) -> None:
     dice, record = Random(seed), tight_cluster(seed)
     cluster = with_second_volume(Cluster(replace(record, vms=tuple(_that_needs_space(dice, vm) for vm in record.vms))))

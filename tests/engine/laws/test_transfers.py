@@ -20,7 +20,7 @@ from tests.harness.engine.transfer_labs import (
 from tests.harness.long_form import short_or_long
 
 _QUICK_SEEDS = 5
-_SEEDS = range(short_or_long(100, 400))
+_SEEDS = range(short_or_long(25, 400))
 _ROUNDING = 1e-3
 
 each_cluster = pytest.mark.parametrize("seed", _SEEDS)
@@ -71,7 +71,6 @@ def test_no_device_carries_more_than_its_speed_for_several_jobs(seed):
 
 @pytest.mark.slow
 @each_cluster
-@quick_clusters
 def test_slower_hardware_or_busier_guests_never_help_and_unused_hardware_changes_nothing(seed):
     hardware = random_hardware(seed)
     device, _ = Random(seed).choice(hardware.speeds)

@@ -37,6 +37,7 @@ from tests.harness.engine.memory_labs import (
     memory_lab,
     memory_record,
 )
+from tests.harness.long_form import short_or_long
 
 FIRST, SECOND = NodeId(0), NodeId(1)
 WAITING, OTHER = VmId(0), VmId(1)
@@ -268,7 +269,7 @@ def random_load(random: Random) -> Load:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 12))])
+@pytest.mark.parametrize("seed", range(short_or_long(4, 12)))
 def test_waits_are_the_same_without_shortcuts_and_after_loading(seed: int) -> None:
     def lived(*, shortcuts: bool) -> list[object]:
         random, sink, states = Random(seed), Recorder(), []

@@ -22,6 +22,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.answers.left_behind import lab_of, nodes_of, static_vm
+from tests.harness.long_form import short_or_long
 
 SPARE = static_vm("SMALL", "A", 2) + static_vm("LOW", "B", 6, 'priority = "low"')
 
@@ -59,7 +60,7 @@ def answers_along(seed: int) -> list[object]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(short_or_long(2, 6)))
 def test_results_are_the_same_without_the_cache(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     shared = answers_along(seed)
     assert len(set(map(repr, shared))) > 3, "the changes must matter"

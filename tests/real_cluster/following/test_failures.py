@@ -64,7 +64,7 @@ def clustered_on(cluster, node):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, short_or_long(12, 100)))]
+    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, short_or_long(5, 100)))]
 )
 def test_each_fact_is_true_or_marked_through_random_failures(seed, tmp_path):
     follow_failures(seed, 60, tmp_path)

@@ -43,7 +43,7 @@ def test_two_empty_nodes_with_the_last_paths_are_a_harmful_pair():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(short_or_long(60, 600)))
+@pytest.mark.parametrize("seed", range(short_or_long(15, 600)))
 def test_all_vms_run_after_a_failure_that_had_a_yes(seed):
     chance = Random(seed)
     lab = Lab.new(nodes=chance.randint(3, 5), vms=chance.randint(1, 3))

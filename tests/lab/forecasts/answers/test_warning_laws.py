@@ -18,6 +18,7 @@ from hvgui.requests.core.traits import Purpose
 from tests.harness.answers.drawn_requests import RequestDrawer
 from tests.harness.answers.tight_cases import KINDS, random_case
 from tests.harness.clusters.tight_labs import tight_lab
+from tests.harness.long_form import short_or_long
 
 _OFTEN_WARNED = ("add-disks", "clone-vm", "expand-disk", "live-migrate", "new-vm", "set-memory", "take-snapshot")
 _OTHER_KINDS = [
@@ -93,7 +94,7 @@ def test_job_near_a_margin(kind: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(short_or_long(4, 12)))
 def test_any_job_in_a_tight_lab(seed: int) -> None:
     dice = Random(seed)
     lab = tight_lab(dice, fullness=(0.75, 1.0))

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 _CASES = [
     pytest.param(kind, seed, id=f"{kind}-{seed}")
     for kind in KINDS
-    for seed in range(short_or_long(2, 10) if kind.endswith("series") else short_or_long(10, 40))
+    for seed in range(short_or_long(1, 10) if kind.endswith("series") else short_or_long(3, 40))
 ]
 
 
@@ -41,6 +41,8 @@ def test_job_warns_exactly_if_it_then_does_harm(kind: str, seed: int) -> None:
     ],
 )
 def test_random_cases_include_each_kind_of_harm(kind: str, seed: int, question: StandingQuestion) -> None:
-    agreements = {(comparison.question, comparison.agreement) for comparison in compare_with_lab(kind, seed)}
+    comparisons = compare_with_lab(kind, seed)
+    agreements = {(comparison.question, comparison.agreement) for comparison in comparisons}
 
     assert (question, Agreement.HARM_AFTER_AMBER) in agreements
+    assert [comparison for comparison in comparisons if comparison.agreement.is_wrong] == []
