@@ -37,3 +37,18 @@ def test_resume_waits_for_hyper_v_and_the_networks_that_were_up(fault, down_befo
     reading = LightReading(5000, tuple(NodeReading(node.name, node.state) for node in record.nodes), (), None)
     look = NightLook(night, record, reading, 5000, None, lambda ms: datetime.fromtimestamp(ms / 1000, UTC))
     assert [item.title for item in return_conditions(look, turn) if item.state.holds_back] == unmet
+
+
+@pytest.mark.parametrize(("read_fully_ms", "is_known"), [(0, False), (2500, False), (3999, False), (4000, True)])
+@pytest.mark.parametrize(
+    "turn", [RESTARTED, replace(RESTARTED, booted_ms=None, back_ms=None, waived_ms=4000)], ids=["restarted", "waived"]
+)
+def test_reading_from_before_the_return_says_nothing_good_of_the_node(turn, read_fully_ms, is_known):
+    night = WatchedNight.of(made_up_plan([turn.node], 1000)).after(turn)
+    reading = LightReading(5000, tuple(NodeReading(node.name, node.state) for node in RECORD.nodes), (), None)
+    look = NightLook(night, RECORD, reading, read_fully_ms, None, lambda ms: datetime.fromtimestamp(ms / 1000, UTC))
+
+    met = {item.title for item in return_conditions(look, turn) if not item.state.holds_back}
+
+    from_settings = {"No restart is pending", "Its networks are up", "It reaches all volumes"}
+    assert met & from_settings == (from_settings if is_known else set())
