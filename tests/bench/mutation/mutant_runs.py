@@ -10,20 +10,19 @@ import pickle
 import signal
 import sys
 import textwrap
-import threading
-import tomllib
+import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
-from types import FrameType, FunctionType
+from types import CodeType, FunctionType
 from typing import Any, NamedTuple
 
 import pytest
 from _pytest.runner import runtestprotocol
 
+from tests.harness.selection import ONLY_QUICK
+
 TOP = Path(__file__).resolve().parents[3]
-MAX_CALLS = 200_000
-"""A test with more function calls isn't quick. Unlike its time, that is the same on every machine."""
 _ENDLESS_SECONDS = 3.0
 """Processor time after which a quick test is taken to be in an endless loop."""
 _WAITING_SECONDS = 10.0
@@ -43,12 +42,8 @@ class Mutant(NamedTuple):
 
 
 class _Reach(NamedTuple):
-    calls: int
+    processor_seconds: float
     lines: set[tuple[str, int]]
-
-
-class _TooSlow(BaseException):
-    """Ends a test that isn't quick."""
 
 
 def _in_fork(work: Callable[[], object]) -> Any:
@@ -68,15 +63,24 @@ def _in_fork(work: Callable[[], object]) -> Any:
     return pickle.loads(result) if result else None  # noqa: S301  from our own fork
 
 
-def _compiled(mutant: Mutant, module: dict[str, Any]) -> FunctionType:
+def _compiled(mutant: Mutant, original: FunctionType) -> FunctionType:
     # A method is compiled in a class, because `super()` needs that.
     owner, _, name = mutant.function.rpartition(".")
     source = mutant.source
+    if original.__code__.co_freevars:
+        source += "    __class__\n"  # The new code must have the old closure, even if it has lost its `super()`.
     if owner:
         source = f"class {owner}:\n{textwrap.indent(source, '    ')}"
-    defined = dict(module)
+    defined = dict(original.__globals__)
     exec(compile(source, "<mutant>", "exec"), defined)
     return vars(defined[owner])[name] if owner else defined[name]
+
+
+def _with_inner_code(code: CodeType) -> Iterator[CodeType]:
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _with_inner_code(constant)
 
 
 def _is_repeatable(item: pytest.Item) -> bool:
@@ -97,6 +101,7 @@ class QuickTests:
         if session.testsfailed:
             raise session.Failed("The tests can't be collected.")
         self._items = [item for item in session.items if _is_repeatable(item)]
+        gc.unfreeze()  # The suite has hidden all modules from the collector.
         # By their code, because a decorator may have hidden them behind another function.
         for function in gc.get_objects():
             if type(function) is FunctionType:
@@ -117,21 +122,19 @@ class QuickTests:
         runtestprotocol(item, log=False)
         return self._error
 
-    def survivors(
-        self, mutants: Sequence[Mutant], tests: Iterable[str], max_calls: int = MAX_CALLS
-    ) -> Iterator[Mutant]:
+    def survivors(self, mutants: Sequence[Mutant], tests: Iterable[str]) -> Iterator[Mutant]:
         """Yield the mutants with which the quick tests in these files and folders still pass."""
         items = [item for item in self._items if item.nodeid.startswith(tuple(tests))]
-        reaches = _in_fork(partial(self._reaches, items, {str(mutant.path) for mutant in mutants}, max_calls))
+        originals = {mutant: self._functions[str(mutant.path), mutant.function] for mutant in mutants}
+        reaches = _in_fork(partial(self._reaches, items, originals.values()))
         if not isinstance(reaches, dict):
             pytest.exit(f"A test fails without any mutant: {reaches}", returncode=2)
-        quickest_first = sorted(reaches, key=lambda index: reaches[index].calls)
-        for mutant in mutants:
+        quickest_first = sorted(reaches, key=lambda index: reaches[index].processor_seconds)
+        for mutant, original in originals.items():
             lines = {(str(mutant.path), line) for line in mutant.lines}
             reaching = [items[index] for index in quickest_first if not lines.isdisjoint(reaches[index].lines)]
             # Outside the fork, so that a fault in here doesn't count as a catch.
-            original = self._functions[str(mutant.path), mutant.function]
-            changed = _compiled(mutant, original.__globals__)
+            changed = _compiled(mutant, original)
             assert changed.__code__.co_freevars == original.__code__.co_freevars, mutant
             if not reaching or _in_fork(partial(self._passes, reaching, original, changed)):
                 yield mutant
@@ -146,47 +149,26 @@ class QuickTests:
                 return False
         return True
 
-    def _reaches(self, items: Sequence[pytest.Item], files: set[str], max_calls: int) -> dict[int, _Reach] | str:
-        """Return the lines of these files that each quick test reaches, or the name of a test that fails."""
-        calls = 0
+    def _reaches(self, items: Sequence[pytest.Item], functions: Iterable[FunctionType]) -> dict[int, _Reach] | str:
+        """Return the lines of these functions that each test reaches, or the name of a test that fails."""
         lines = set()
+        tool, line_event = sys.monitoring.COVERAGE_ID, sys.monitoring.events.LINE
+        sys.monitoring.use_tool_id(tool, "mutants")
+        sys.monitoring.register_callback(tool, line_event, lambda code, line: lines.add((code.co_filename, line)))
+        for function in functions:
+            for code in _with_inner_code(function.__code__):
+                sys.monitoring.set_local_events(tool, code, line_event)
         reaches = {}
-
-        def on_line(frame: FrameType, _event: str, _argument: object) -> object:
-            lines.add((frame.f_code.co_filename, frame.f_lineno))
-            return on_line
-
-        def on_call(frame: FrameType, _event: str, _argument: object) -> object:
-            nonlocal calls
-            calls += 1
-            if frame.f_code.co_filename not in files:
-                return None
-            if calls > max_calls:
-                raise _TooSlow
-            return on_line
-
         for index, item in enumerate(items):
-            calls = 0
-            lines = set()
-            threading.settrace(on_call)
-            sys.settrace(on_call)
-            error = self._error_of(item)
-            sys.settrace(None)
-            if calls <= max_calls:
-                if error is not None:
-                    return f"{item.nodeid}: {error!r}"
-                reaches[index] = _Reach(calls, lines)
+            lines.clear()
+            began_seconds = time.process_time()
+            if (error := self._error_of(item)) is not None:
+                return f"{item.nodeid}: {error!r}"
+            reaches[index] = _Reach(time.process_time() - began_seconds, lines.copy())
         return reaches
 
 
 def with_quick_tests(tests: Iterable[str], work: Callable[[QuickTests], None]) -> int:
-    """Collect the tests in these files and folders, and call `work`. Return 0, or the exit code of pytest."""
-    settings = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["pytest"]["ini_options"]
-    # They come before an hvgui that is installed from elsewhere.
-    sys.path[:0] = [str(TOP / folder) for folder in settings["pythonpath"]]
-    os.environ.update(PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", OPENBLAS_NUM_THREADS="1")
-    options = ["-c", os.devnull, "--rootdir", str(TOP), "--noconftest", "--import-mode=importlib", "--assert=plain"]
-    options += ["-s", "-W", "error", "-p", "no:cacheprovider", "-qq", "-p", "no:logging"]
-    # The suite's marks are registered by its plugins, which aren't loaded here.
-    options += ["-W", "ignore::pytest.PytestUnknownMarkWarning"]
+    """Collect what the README's command runs of these files and folders, and call `work`. Return pytest's exit code."""
+    options = ["-m", ONLY_QUICK, "--assert=plain", "-qq"]
     return pytest.main([*options, *(str(TOP / path) for path in tests)], [QuickTests(work)])

@@ -1,4 +1,4 @@
-"""Do the quick tests notice a fault in verdicts, or in the guards of real steps? Mutation testing, on Linux and macOS.
+"""Do the quick tests notice a fault in verdicts, guards or the four dialogs? Mutation testing, on Linux and macOS.
 
     pip install -c packaging/constraints.txt -e ".[test,mutants]"
     python tests/bench/mutation/mutants.py [SUBJECT ...] [--sample N] [--seed S]
@@ -6,6 +6,8 @@
 Prints each mutant that no test catches as a diff, and the score of each subject. The exit code is 1 if one is below
 90 %. The mutants are made by the operators of mutmut. Its own runner isn't used, because it leaves out decorated
 functions, and most checks of the runbook are such. As in mutmut, constants outside of functions aren't changed.
+
+Only tests of the README's command count, and of those only the subject's own. Another one may catch a survivor.
 
 These don't count as real mutants:
 
@@ -29,7 +31,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from tests.bench.mutation.mutant_runs import MAX_CALLS, TOP, Mutant, QuickTests, with_quick_tests
+from tests.bench.mutation.mutant_runs import TOP, Mutant, QuickTests, with_quick_tests
 
 AIM_PERCENT = 90
 EQUIVALENT = Path(__file__).with_name("equivalent_mutants.toml")
@@ -41,8 +43,12 @@ class Subject(NamedTuple):
     """Modules of hvgui, and the files or folders with their tests."""
 
     modules: tuple[str, ...]
+    """`job.py::ImportDraft` stands for one class of a module."""
     tests: tuple[str, ...]
-    max_calls: int = MAX_CALLS
+
+
+def _files(folder: str, *names: str) -> tuple[str, ...]:
+    return tuple(f"{folder}/{name}.py" for name in names)
 
 
 _VERDICTS = (
@@ -51,6 +57,7 @@ _VERDICTS = (
     "one_more_vm",
     *(f"{subject}_statements" for subject in ("node", "vm", "network", "storage", "pool")),
 )
+_OF_ALL_DIALOGS = ("tests/lab/drafts", "tests/requests/checks/test_unread_facts.py")
 SUBJECTS = {
     "verdicts": Subject(
         (
@@ -82,13 +89,10 @@ SUBJECTS = {
             f"tests/real_cluster/steps/{name}.py"
             for name in ("test_gate", "confirmation/test_allowed", "kinds/test_rows", "test_news_before_sending")
         ),
-        # Each test of the gate reads a cluster and makes a forecast.
-        max_calls=10 * MAX_CALLS,
     ),
     "proposal": Subject(
         ("real_cluster/steps/confirmation/proposal.py",),
         ("tests/real_cluster/steps/confirmation/test_proposal.py", "tests/real_cluster/steps/test_gate.py"),
-        max_calls=10 * MAX_CALLS,
     ),
     "kinds": Subject(
         tuple(
@@ -107,7 +111,6 @@ SUBJECTS = {
                 "kinds/test_copy",
             )
         ),
-        max_calls=10 * MAX_CALLS,
     ),
     "settling": Subject(
         (
@@ -119,6 +122,79 @@ SUBJECTS = {
             "tests/real_cluster/steps/readings/test_evidence.py",
             "tests/real_cluster/steps/outcome/test_settling.py",
             "tests/real_cluster/steps/test_step_process.py",
+        ),
+    ),
+    "migrate": Subject(
+        (
+            "gui/features/migration/migrate/planner.py",
+            "lab/drafts/migrations.py",
+            *_files("requests/placing", "migrations", "migration_planning", "migration_bookings", "shortage"),
+            *_files("requests/checks/migration", "migration_checks", "migration_networks", "host_needs", "host_rules"),
+            *_files("requests/checks/migration", "move_warnings", "route_warnings", "processor_checks"),
+        ),
+        (
+            *_files("tests/gui/features/migration", "test_planner", "test_several_as_planned", "test_migrate_job"),
+            "tests/gui/features/test_cures.py",
+            *_files("tests/engine", "vms/test_gpus", "migration/test_multichannel"),
+            *_files("tests/requests/verdicts", "test_failures", "test_wrong_yes"),
+            *_files("tests/requests", "core/test_obstacles", "findings/test_forecasts_of_findings"),
+            "tests/requests/vms/test_lifecycle_and_failures.py",
+            *_OF_ALL_DIALOGS,
+            "tests/requests/placing",
+            "tests/requests/checks/migration",
+            "tests/requests/conditions/test_migration_conditions.py",
+            "tests/simulation/test_route_migration_history.py",
+        ),
+    ),
+    "add-disk": Subject(
+        (
+            *_files("lab/drafts", "disk_entries", "disk_places", "new_disks", "equal_disks"),
+            "requests/placing/volumes.py",
+            *_files("requests/checks/disks", "disk_plan", "disk_slots", "added_disk_warnings"),
+            *_files("requests/checks/storage", "space_checks", "volume_choice"),
+        ),
+        (
+            *_files("tests/gui/features", "storage/test_add_disk_job", "vms/test_import_plan"),
+            *_OF_ALL_DIALOGS,
+            *_files("tests/engine/storage", "test_disks", "test_shared_disks"),
+            "tests/requests/placing/test_volumes.py",
+            "tests/requests/checks/disks",
+            "tests/requests/checks/storage",
+            "tests/requests/conditions/test_add_disk_conditions.py",
+        ),
+    ),
+    "import": Subject(
+        (
+            "gui/features/vms/import_vm/job.py::ImportDraft",
+            *_files("gui/features/vms/import_vm", "names", "places"),
+            *_files("exchange/imports", "plan", "copy_plan", "copy_planning"),
+            *_files("requests/checks/vms", "import_checks", "incoming_vm", "new_vm_checks"),
+        ),
+        (
+            *_files("tests/gui/features/vms", "test_import_plan", "test_import_job", "test_import_remedies"),
+            "tests/engine/vms/test_import_and_clone.py",
+            *_OF_ALL_DIALOGS,
+            "tests/exchange/imports",
+            "tests/requests/vms",
+            "tests/requests/checks/vms",
+            *_files("tests/requests/checks", "test_words_on_a_host", "storage/test_folder_checks"),
+            "tests/requests/conditions/test_importing.py",
+        ),
+    ),
+    "memory": Subject(
+        (
+            *_files("lab/drafts", "memory", "memory_edits", "smaller_memory"),
+            *_files("requests/checks/memory", "memory_checks", "memory_doubts", "memory_files", "memory_warnings"),
+            *_files("requests/checks/memory", "memory_shortage", "numa_checks"),
+        ),
+        (
+            *_files("tests/gui/features", "vms/test_memory_job", "test_cures"),
+            *_OF_ALL_DIALOGS,
+            "tests/requests/vms/test_memory_and_processors.py",
+            "tests/requests/checks/memory",
+            "tests/requests/checks/storage/test_space_limits.py",
+            "tests/exchange/inventory/history/test_demand_peaks.py",
+            "tests/requests/conditions/test_memory_conditions.py",
         ),
     ),
 }
@@ -181,6 +257,14 @@ def changes_of(path: Path) -> Iterator[Change]:
                 yield from within(member, member, prefix + member.name.value, member)
 
 
+def _changes_in(subject: Subject) -> Iterator[Change]:
+    for module in subject.modules:
+        path, _, only_class = module.partition("::")
+        for change in changes_of(TOP / "hvgui" / path):
+            if not only_class or change.name.startswith(f"{only_class}."):
+                yield change
+
+
 def _is_strict(node: Any) -> bool:
     return getattr(getattr(node, "keyword", None), "value", "") == "strict"
 
@@ -213,11 +297,11 @@ def _drawn(changes: list[Change], seed: int) -> Iterator[tuple[Mutant, Change]]:
 
 def score(name: str, tests: QuickTests, sample: int, seed: int) -> tuple[str, bool]:
     """Print the survivors of a subject. Return its score as a line of text, and whether that reaches the aim."""
-    changes = [change for module in SUBJECTS[name].modules for change in changes_of(TOP / "hvgui" / module)]
+    changes = list(_changes_in(SUBJECTS[name]))
     tried = dict(islice(_drawn(changes, seed), sample or None))
     survivors = set()
     in_order = sorted(tried, key=lambda mutant: (mutant.path, mutant.lines.start))
-    for mutant in tests.survivors(in_order, SUBJECTS[name].tests, SUBJECTS[name].max_calls):
+    for mutant in tests.survivors(in_order, SUBJECTS[name].tests):
         survivors.add(mutant)
         place = f"{mutant.path.relative_to(TOP).as_posix()}:{mutant.lines.start} {mutant.function}"
         print(place, *tried[mutant].diff(mutant), sep="\n    ")  # noqa: T201

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from collections import defaultdict
 from pathlib import Path
 
 import pytest
@@ -17,8 +18,7 @@ bodies = ["return bool(self.nodes)", "return bool(self.drives or self.nodes)"]
 mutants = [Mutant(path, "PoolOutage.__bool__", f"def __bool__(self): {body}", range(70)) for body in bodies]
 mutants.append(Mutant(path, "health", "def health(cluster): return 'unreached'", range(1)))
 work = lambda quick: print(*(mutant.source for mutant in quick.survivors(mutants, tests)), sep="\\n")
-# This file is only collected. It needs the suite's marks and import paths.
-raise SystemExit(with_quick_tests([*tests, "tests/requests/conditions/test_memory_conditions.py"], work))
+raise SystemExit(with_quick_tests(tests, work))
 """
 
 
@@ -27,17 +27,21 @@ raise SystemExit(with_quick_tests([*tests, "tests/requests/conditions/test_memor
 def test_only_mutants_that_change_nothing_or_are_not_reached_survive() -> None:
     done = subprocess.run([sys.executable, "-c", TRIAL], cwd=TOP, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert done.stdout.strip().splitlines() == [
+    assert [line for line in done.stdout.splitlines() if line.startswith("def ")] == [
         "def __bool__(self): return bool(self.drives or self.nodes)",
         "def health(cluster): return 'unreached'",
     ]
 
 
 def test_subjects_and_equivalent_mutants_name_what_exists() -> None:
-    sources = {}
+    sources = defaultdict(str)
     for subject in mutants.SUBJECTS.values():
         assert all((TOP / path).exists() for path in subject.tests)
-        sources |= {Path(path).stem: (TOP / "hvgui" / path).read_text("utf-8") for path in subject.modules}
+        for module in subject.modules:
+            path, _, only_class = module.partition("::")
+            source = (TOP / "hvgui" / path).read_text("utf-8")
+            assert not only_class or f"class {only_class}" in source, module
+            sources[Path(path).stem] += source
     for name, reasons in mutants.equivalent_mutants().items():
         module, *_, function = name.split(".")
         assert f"def {function}(" in sources[module], name
