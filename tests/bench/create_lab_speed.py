@@ -12,7 +12,6 @@ os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.lab.health.planned_lab import preview_lab
 from tests.bench.measuring import say, sized
@@ -38,7 +37,7 @@ def main() -> None:
     """Prints the figures."""
     application = QApplication(sys.argv[:1])
     dialog = CreateLabDialog(None)
-    built(dialog.build())
+    dialog.build()
     dialog.show()
     application.processEvents()
     dialog.form.basics.nodes.value = sized(64, 2)

@@ -22,7 +22,6 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.model.bridge import Bridge
@@ -123,7 +122,7 @@ def window(cluster: ClusterRecord) -> None:
     dialogs: list[AddDiskDialog] = []
 
     def opened() -> None:
-        dialog = built(add_disk_dialog((VmId(0),), context))
+        dialog = add_disk_dialog((VmId(0),), context)
         dialog.show()
         application.processEvents()
         dialogs.append(dialog)

@@ -17,7 +17,6 @@ from PySide6.QtCore import QCoreApplication, QEvent
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.storage.move_storage.dialog import move_vms_off
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.lab.running.session import Session
@@ -81,7 +80,7 @@ def _measure(app: Opened) -> float:
         "moving the dots": tab.reach_picture.move_dots,
         f"rating {len(cluster.volumes)} volumes": lambda: volume_options(cluster, GIB, next(iter(cluster.nodes))),
         "opening Files": lambda: panes.details.open_tab("table files"),
-        "building Move VMs off, all steps": lambda: built(move_vms_off(volume, app.window.context)).close_at_once(),
+        "building Move VMs off, all steps": lambda: move_vms_off(volume, app.window.context).close_at_once(),
     }
     for words, act in others.items():
         say(f"{words}: {_milliseconds(act):.1f} ms")

@@ -12,7 +12,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.node_drives import drive_title
 from hvgui.cluster.values.ids import SanId, VolumeId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, open_dialog
 from hvgui.gui.details.calibration_dialogs import link_speed, san_speed
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
 from hvgui.gui.model.labels.sources import ONLY_THE_LAB, SourceMark
@@ -48,9 +48,9 @@ def open_correction(context: CommandContext, mark: SourceMark) -> None:
     elif context.past_reason:
         context.window.show_message(context.past_reason, Rating.WARNING)
     elif mark.drive:
-        open_in_steps(context, _drive_space(context, mark.drive), OpenMode.OVER)
+        open_dialog(context, _drive_space(context, mark.drive), OpenMode.OVER)
     elif mark.what in _DIALOG_OF_INPUT:
-        open_in_steps(context, _DIALOG_OF_INPUT[mark.what](context), OpenMode.OVER)
+        open_dialog(context, _DIALOG_OF_INPUT[mark.what](context), OpenMode.OVER)
     else:
         context.window.open_settings(context.refs, _PAGE_OF_INPUT.get(mark.what, "load"), mark.what)
 

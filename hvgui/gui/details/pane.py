@@ -345,7 +345,6 @@ class DetailsPane(QWidget):
 
     def building_cluster_tabs(self) -> Iterator[None]:
         """Build and style the pages of Health and Capacity in steps. They calculate nothing until they are shown."""
-        yield from self.capacity.building()
         for tab in (self.health, self.capacity):
             page = tab.page
             yield

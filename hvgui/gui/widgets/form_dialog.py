@@ -41,7 +41,7 @@ class AnswerPage(FormPage):
             self.column.addStretch(1)
 
     def in_dialog(self, parent: QWidget) -> FormDialog:
-        """Return a dialog around the page. A command that opens a page gets it in a step of its own."""
+        """Return a dialog around the page."""
         return FormDialog(self, parent)
 
 

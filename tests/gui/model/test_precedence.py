@@ -6,7 +6,6 @@ import pytest
 import shiboken6
 from PySide6.QtCore import QObject, QTimer
 
-from hvgui.gui.commands.lazy_dialogs import DialogAssembly
 from hvgui.gui.model.health import Depth
 from hvgui.gui.model.live_query import MAX_TIMES_GIVING_WAY, LiveQuery
 from hvgui.gui.model.objects import vm_ref
@@ -133,20 +132,10 @@ def test_preloading_goes_on_with_graphs_only_while_the_user_waits(bridge, monkey
     assert done == ["tab 1", "graphs", "tab 2", "dialogs", "last"]
 
 
-def test_dialog_that_is_being_built_goes_before_the_windows_own_questions(window, monkeypatch):
+def test_summary_of_a_vm_asks_in_the_background(window):
     window.panes.reveal(vm_ref(1))
     queries = {query.findChild(QTimer).objectName(): query for query in window.findChildren(LiveQuery)}
     assert queries["ask about a failure"].is_background
-    monkeypatch.setattr(Pacing, "is_on", True)
-    monkeypatch.setattr(precedence, "_ALL", type(precedence._ALL)())
-    badge = Asker(window.context.bridge, is_background=True)
-    assembly = DialogAssembly(window.context, window)
-    assembly.begin(None for _ in range(3))
-    assert badge.sent[0].cancelled()
-    assert is_user_waiting()
-    assembly.finish()
-    assert not is_user_waiting()
-    badge.query.cancel()
 
 
 @pytest.mark.parametrize(("depth", "is_background"), [(Depth.FIRST_LOOK, True), (Depth.COMPLETE, False)])

@@ -4,7 +4,6 @@ Windows only locks the files of VMs that run, so nothing else keeps such a file 
 """
 
 from collections.abc import Iterator
-from itertools import islice
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -91,16 +90,6 @@ class _FileIndex(NamedTuple):
 
 
 _NO_INDEX = _FileIndex(None, {}, {})
-_VMS_PER_STEP = 1_000
-
-
-def indexing_files(cluster: Cluster) -> Iterator[None]:
-    """Do in steps what the first `other_users` would have to do at once. With thousands of VMs, that takes a while."""
-    for count in range(_VMS_PER_STEP, len(cluster.vms), _VMS_PER_STEP):
-        index: _FileIndex = cluster.remembered.get(_users_by_path, _NO_INDEX)
-        if len(index.vms) < count:
-            cluster.remembered[_users_by_path] = _with_vms(index, dict(islice(cluster.vms.items(), count)), None)
-            yield
 
 
 def _users_by_path(cluster: Cluster) -> dict[str, tuple[VmId, ...]]:
@@ -110,7 +99,7 @@ def _users_by_path(cluster: Cluster) -> dict[str, tuple[VmId, ...]]:
     return index.users
 
 
-def _with_vms(index: _FileIndex, vms: dict[VmId, VirtualMachine], revision: int | None) -> _FileIndex:
+def _with_vms(index: _FileIndex, vms: dict[VmId, VirtualMachine], revision: int) -> _FileIndex:
     users = index.users.copy()
     # Only the paths of changed VMs are read again, or moving many VMs would read all paths for each of them.
     changed = [vm for vm in vms.values() if index.vms.get(vm.id) is not vm]

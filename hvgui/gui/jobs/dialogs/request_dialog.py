@@ -55,9 +55,8 @@ class RequestDialog(JobDialog[RequestJob]):
         for bar in right_side.findChildren(SpaceBar):
             bar.menu_wanted.connect(form.context.window.open_menu_of)
 
-    def check_form(self) -> Iterator[None]:
+    def check_form(self) -> None:
         self.form.recheck()
-        yield
 
     def read_draft(self) -> Draft:
         return self.form.draft

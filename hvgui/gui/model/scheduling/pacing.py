@@ -11,8 +11,8 @@ class Pacing:
     """
 
     is_on = True
-    """Whether deferred work gives way to other work, and dialogs are built in steps."""
+    """Whether deferred work gives way to other work."""
     stepped_at_seconds = 0.0
-    """Processor time at the last step of a dialog, overdue call or long update. Other work waits for another turn."""
+    """Processor time at the last overdue call or long update. Other work waits for another turn."""
     is_preloading = False
     """Whether the modules of graphs are being imported in the background. A graph would have to wait for them."""

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, open_dialog
 from hvgui.gui.features.storage.move_storage.dialog import dialog_of_job
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.lab.drafts.draft import CheckedRequest, Draft
@@ -19,4 +19,4 @@ def show_confirmed_moves(context: CommandContext, moves: Sequence[MoveStorage], 
     job = MoveStorageJob(context.required_bridge, tuple(move.vm for move in moves), source)
     job.set_draft(Draft(requests=tuple(moves), checks=tuple(CheckedRequest(move, ()) for move in moves)))
     job.backend.follow_steps(job.draft, step_ids)
-    open_in_steps(context, dialog_of_job(job, context), OpenMode.BESIDE, job.vms)
+    open_dialog(context, dialog_of_job(job, context), OpenMode.BESIDE)

@@ -8,7 +8,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, open_in_steps, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, open_dialog, opens, the_vms
 from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
@@ -58,7 +58,7 @@ def _why_not_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
 
 def open_import(context: CommandContext, path: str, target: NodeId | None) -> None:
     """Open the Import dialog for a path, or else for the selected VM."""
-    open_in_steps(context, import_dialog(context, path, target, context.one_vm), OpenMode.BESIDE, ())
+    open_dialog(context, import_dialog(context, path, target, context.one_vm), OpenMode.BESIDE)
 
 
 def _open_from_template(context: CommandContext) -> None:
