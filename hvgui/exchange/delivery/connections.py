@@ -1,20 +1,40 @@
-"""Changes two defaults of this process before its first delivery. A program that only imports hvgui keeps its own."""
+"""How deliveries connect: with the system's certificates, and with any letter in a mail server's password."""
 
 import smtplib
 from collections.abc import Callable
-from functools import cache
-from typing import Any, override
+from contextlib import ExitStack
+from functools import cache, partial
+from typing import Any, Self, override
 
 import truststore
-
-_sign_in_with_ascii = smtplib.SMTP.auth
+from apprise.plugins.email import base as mail_plugin
+from apprise.plugins.email.smtp import AppriseSMTPController
 
 
 @cache
 def prepare_connections() -> None:
-    """Trust the system's certificates, which include a company's own, and allow any letter in a password."""
+    """Trust the system's certificates, which include a company's own, and let Apprise sign in with UTF-8.
+
+    It's called before the first delivery, so a program that only imports hvgui keeps its defaults.
+    """
     truststore.inject_into_ssl()
-    smtplib.SMTP.auth = _sign_in_with_utf8  # type: ignore[method-assign,assignment]
+    mail_plugin.AppriseSMTPController = _MailSession  # type: ignore[attr-defined]  # Apprise has no option for it.
+
+
+class _MailSession(AppriseSMTPController):
+    """Lets Apprise connect, and signs in by itself."""
+
+    @override
+    def __enter__(self) -> Self:
+        user = self.user
+        self.user = None
+        super().__enter__()
+        if user and self.password:
+            with ExitStack() as on_failure:
+                on_failure.push(self)
+                _sign_in(self._socket, user, self.password)
+                on_failure.pop_all()
+        return self
 
 
 class _Utf8Text(str):
@@ -27,10 +47,14 @@ class _Utf8Text(str):
         return super().encode("utf-8", errors)
 
 
-def _sign_in_with_utf8(smtp: smtplib.SMTP, mechanism: str, answer: Callable[..., str | None], **options: Any) -> Any:
+def _sign_in(connection: Any, user: str, password: str) -> None:
+    connection.auth = partial(_answer_in_utf8, connection)
+    connection.login(user, _Utf8Text(password))
+
+
+def _answer_in_utf8(connection: smtplib.SMTP, mechanism: str, answer: Callable[..., str | None], **options: Any) -> Any:
     def utf8_answer(challenge: bytes | None = None) -> Any:
         text = answer(challenge)
         return None if text is None else _Utf8Text(text)
 
-    smtp.password = _Utf8Text(smtp.password)
-    return _sign_in_with_ascii(smtp, mechanism, utf8_answer, **options)
+    return smtplib.SMTP.auth(connection, mechanism, utf8_answer, **options)

@@ -1,4 +1,4 @@
-"""Checks addresses, and delivers messages to them. This is the only module that imports Apprise."""
+"""Checks addresses, and delivers messages to them. This is the only module that sends with Apprise."""
 
 import hashlib
 import json

@@ -153,6 +153,7 @@ def test_form_signs_in_with_any_password_and_failures_name_login_or_certificate(
             assert recipient.deliver(MESSAGE) == ""
         assert list(zip(server.accounts, server.passwords, strict=True)) == [tuple(map(str.encode, x)) for x in logins]
         assert len(server.mails_to(form.recipients)) == len(logins)
+        assert smtplib.SMTP.auth.__module__ == "smtplib", "other mail of this process isn't affected"
         server.takes_login = False
         assert "the login was refused with error 535" in recipient.deliver(MESSAGE)
         assert "couldn't be encrypted" in Recipient(f"jsons://{HOST}:{plain.port}", 1).deliver(MESSAGE)
