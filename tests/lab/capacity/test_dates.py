@@ -3,7 +3,6 @@
 from collections.abc import Callable
 from datetime import timedelta
 
-import numpy as np
 import pytest
 
 from hvgui.cluster.cluster import Cluster
@@ -11,7 +10,6 @@ from hvgui.cluster.records.past_readings import Readings, daily_series
 from hvgui.cluster.results.capacity import CapacityResource, growth_factor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.measurements.trend import trend_of
-from hvgui.cluster.rules.measurements.trend_shapes import median_of
 from hvgui.cluster.values.calendar import MONTH_DAYS
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.capacity.report import MORE_HISTORY, capacity_report
@@ -92,10 +90,3 @@ def test_health_has_the_date_of_capacity_in_its_card_and_finding() -> None:
     assert memory.runway.days == pytest.approx(32, rel=0.01)
     assert health.finding("runs-out:memory").days_left == memory.runway.days
     assert (health.cards[3].rating, health.cards[3].answer.split()[0]) == (Rating.WARNING, "Memory:")
-
-
-@pytest.mark.parametrize("count", [1, 2, 7, 90])
-def test_median_is_that_of_numpy(count: int) -> None:
-    values = np.random.default_rng(count).normal(0.0, GIB, count)
-    assert median_of(values) == np.median(values)
-    assert np.isnan(median_of(np.append(values, np.nan)))

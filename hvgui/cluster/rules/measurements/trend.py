@@ -11,6 +11,7 @@ A "step" is a jump upward, a "pace" is growth per day, and `off` is the distance
 import math
 from collections.abc import Mapping, Sequence
 from itertools import groupby
+from statistics import median
 
 import numpy as np
 from msgspec.structs import replace
@@ -26,7 +27,6 @@ from hvgui.cluster.rules.measurements.trend_shapes import (
     Values,
     deviation_of,
     likely_curve,
-    median_of,
     off_line,
     open_rise,
     sawtooth,
@@ -133,7 +133,7 @@ def _linear_trend(all_days: Values, all_used: Values) -> UseTrend:
     fastest = max(per_day + spread, *slopes)
     per_day, slowest, fastest = (0.0 if abs(value) <= tiny else float(value) for value in (per_day, slowest, fastest))
     margin = max(noise, _RANGE_ERRORS * scatter)
-    leap = median_of(step_sizes) * min(len(step_sizes), _STEPS_AT_ONCE) if step_sizes else 0.0
+    leap = median(step_sizes) * min(len(step_sizes), _STEPS_AT_ONCE) if step_sizes else 0.0
     if not jumps:
         leap = max(leap, _below_peaks(all_days, all_used) - margin, unseen)
     trend = UseTrend(per_day, slowest, fastest, margin, span_days, len(jumps), leap=leap, steps=len(step_sizes))
@@ -172,7 +172,7 @@ def _unseen_step(days: Values, used: Values) -> float:
     """Return the largest gain between readings that are weeks apart, if they are too uneven for steady growth."""
     waits = np.diff(days)
     gains = np.diff(used)
-    if median_of(waits) < _SPARSE_DAYS or (gains / waits).min() >= _STEADY_SHARE * gains.sum() / waits.sum():
+    if median(waits.tolist()) < _SPARSE_DAYS or (gains / waits).min() >= _STEADY_SHARE * gains.sum() / waits.sum():
         return 0.0
     return max(0.0, float(gains.max()))
 
@@ -260,7 +260,7 @@ def _jumps(days: Values, used: Values) -> tuple[list[Values], dict[float, float]
         return [], {}
     steps = np.diff(days)
     changes = np.diff(used)
-    usual = median_of(changes / steps) * steps
+    usual = median((changes / steps).tolist()) * steps
     off = changes - usual
     deviation = deviation_of(off)
     least = np.maximum(2 * np.abs(usual), max(JUMP_DEVIATIONS * deviation, LEAST_JUMP_SHARE * abs(used[-1])))
@@ -278,5 +278,5 @@ def _jumps(days: Values, used: Values) -> tuple[list[Values], dict[float, float]
     downs = [jump for jump in jumps if jump.sum() < 0]
     sizes = {float(days[jump.argmax()]): float(jump.sum()) for jump in ups}
     if len(ups) >= RECURRING:
-        return [jump for jump in jumps if abs(jump.sum()) > _DOMINANT * median_of(list(sizes.values()))], sizes
+        return [jump for jump in jumps if abs(jump.sum()) > _DOMINANT * median(sizes.values())], sizes
     return ups if len(downs) >= RECURRING else jumps, sizes

@@ -4,8 +4,8 @@ Days count back from the last value, which is day 0. All limits are our own, and
 """
 
 import math
-from collections.abc import Sequence
 from operator import itemgetter
+from statistics import median
 from typing import NamedTuple
 
 import numpy as np
@@ -45,17 +45,10 @@ _BEND_ADVANTAGE = 1.15
 _GROWING_SHARE = 0.5
 
 
-def median_of(values: Values | Sequence[float]) -> float:
-    """Return what `np.median` does. That is far slower, and its first call holds up a dialog with an import."""
-    ordered = np.sort(values)
-    if not len(ordered) or math.isnan(ordered[-1]):
-        return math.nan
-    return float(ordered[(len(ordered) - 1) // 2] + ordered[len(ordered) // 2]) / 2
-
-
 def deviation_of(distances: Values) -> float:
     """Return the standard deviation that some distances from the middle have without their outliers."""
-    return _DEVIATION_PER_MEDIAN * median_of(np.abs(distances))
+    sizes: list[float] = np.abs(distances).tolist()
+    return _DEVIATION_PER_MEDIAN * median(sizes)
 
 
 def slope_of(days: Values, used: Values) -> float:
@@ -110,11 +103,12 @@ def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRis
     extras = np.diff(used[first:]) - usual_per_day * np.diff(days[first:])
     shares_of_time = np.diff(days[first:]) / rise_days
     earlier_paces = np.diff(used[: first + 1]) / np.diff(days[: first + 1])
-    noise = deviation_of((earlier_paces - median_of(earlier_paces)) * np.diff(days[: first + 1]))
+    earlier_pace = median(earlier_paces.tolist())
+    noise = deviation_of((earlier_paces - earlier_pace) * np.diff(days[: first + 1]))
     is_one_jump = (extras > np.maximum(_LARGEST_STEP_SHARE, 1.3 * shares_of_time) * extra).any()
-    is_in_steps = median_of(extras / shares_of_time) < _ENDED_SHARE * extra - 2 * noise * math.sqrt(length)
+    is_in_steps = median((extras / shares_of_time).tolist()) < _ENDED_SHARE * extra - 2 * noise * math.sqrt(length)
     # Between the cleanups of a sawtooth, each day adds more than a week does on average.
-    is_usual_climb = gain / rise_days < _RISE_PACES * (median_of(earlier_paces) - noise / math.sqrt(first))
+    is_usual_climb = gain / rise_days < _RISE_PACES * (earlier_pace - noise / math.sqrt(first))
     if is_one_jump or is_in_steps or is_usual_climb:
         return None
     # It must not have ended: each tail of the stretch has to have its share of the gain.
@@ -138,7 +132,7 @@ def _usual_gain(days: Values, used: Values, lag: int, length: int) -> tuple[floa
     lag = min(lag, len(days) // 2)
     lag_days = days[lag:] - days[:-lag]
     gains = used[lag:] - used[:-lag]
-    per_day = median_of(gains / lag_days)
+    per_day = median((gains / lag_days).tolist())
     off = gains - per_day * lag_days
     # Growth in lumps has many days without any change, so its deviation says too little.
     deviation = max(deviation_of(off), float(np.sort(off)[9 * len(off) // 10]) / 1.5)
@@ -163,7 +157,7 @@ def sawtooth(days: Values, used: Values) -> Sawtooth | None:
     """Return the cleanups, if there are several and the use climbs back steadily after each."""
     steps = np.diff(days)
     changes = np.diff(used)
-    usual_per_day = median_of(changes / steps)
+    usual_per_day = median((changes / steps).tolist())
     deviation = deviation_of(changes - usual_per_day * steps)
     is_drop = changes < -max(JUMP_DEVIATIONS * deviation, LEAST_JUMP_SHARE * abs(used[-1]))
     peaks = np.flatnonzero(is_drop & ~np.concatenate(([False], is_drop[:-1])))
