@@ -328,7 +328,7 @@ class DetailsPane(QWidget):
 
     def building_vm_tabs(self) -> Iterator[None]:
         """Build one tab of a VM's page per step. All together would hold the window at the first click on a VM."""
-        yield from importing(lambda: (SummaryTab, VmPage))
+        yield from importing(lambda: SummaryTab, lambda: VmPage)
         self.vm_page.ensurePolished()
         yield
         vm_table, _ = tabs_of(self._cluster_view.cluster, Kind.SERVICES).tables[0]

@@ -31,7 +31,12 @@ from hvgui.gui.style.theme import Theme, text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, Spacer, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.icon_widgets import IconButton
+lazy from hvgui.cluster.cluster import Cluster
 lazy from hvgui.gui.shell.lab_controls import LabControls
+lazy from hvgui.gui.shell.menus import window_commands
+lazy from hvgui.gui.shell.menus.all_commands import COMMANDS
+lazy from hvgui.requests.core.request import Request
+lazy from hvgui.requests.migration.live_migration import LiveMigrate
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -157,7 +162,9 @@ class MainWindow(KeepsFocus, QMainWindow):
         return super().eventFilter(watched, event)
 
     def _load(self) -> Iterator[None]:
-        yield from importing(lambda: LabControls)
+        # Each of these needs those before it, so no step has to import much.
+        yield from importing(lambda: Cluster, lambda: Request, lambda: LiveMigrate)
+        yield from importing(lambda: window_commands, lambda: COMMANDS, lambda: LabControls)
         self._create_controls()
 
     def _create_controls(self) -> LabControls:

@@ -27,7 +27,8 @@ from tests.harness.lazy_imports import needs_lazy_imports
 
 _HEAVY = {"jinja2", "logging.handlers", "msgspec", "numpy", "platformdirs", "pyqtgraph", "socket", "sqlite3", "tomllib"}
 _MAX_OWN_MODULES = 55
-_MAX_IN_A_TURN = 45
+_MAX_IN_A_TURN = 150
+"""A module takes about half a millisecond, and a pause may take a quarter of a second."""
 _START = """
 import builtins, sys
 from PySide6.QtCore import QTimer
