@@ -135,18 +135,20 @@ def run_night(
     *,
     seed: int | None = None,
     on_step: Callable[[World], None] | None = None,
+    look: Callable[[World], None] | None = None,
     is_rejected: Rejection | None = None,
 ) -> NightRun:
     """Simulate the night on a copy of `start`, and return it with its findings.
 
-    `on_step` is called when maintenance has begun, and whenever its record has changed. The findings of a night that
-    `is_rejected` lack its side effects, which take a quarter of the time.
+    `on_step` is called when maintenance has begun, and whenever its record has changed, and `look` after every step.
+    The findings of a night that `is_rejected` lack its side effects, which take a quarter of the time.
     """
     world = start.fork(seed)
     watch = SimulationWatch(world)
     refused = begin_night(world, choices, watch)
     side_effects = SideEffectWatch(start, choices, pause)
-    stopped = refused or _run_to_end(world, watch, pause, on_step, side_effects)
+    looks = (side_effects.look,) if look is None else (side_effects.look, look)
+    stopped = refused or _run_to_end(world, watch, pause, on_step, looks)
     watch.check_rules(world)
     ended = world.fork()
     if not stopped:
@@ -222,7 +224,7 @@ def _run_to_end(
     watch: SimulationWatch,
     pause: Pause,
     on_step: Callable[[World], None] | None,
-    side_effects: SideEffectWatch | None = None,
+    looks: Sequence[Callable[[World], None]] = (),
 ) -> str:
     """Let time pass until maintenance ends. Returns why it hasn't completed, or an empty string."""
     cluster = world.cluster
@@ -232,8 +234,8 @@ def _run_to_end(
         nonlocal seen
         pause()
         watch.look(world)
-        if side_effects is not None:
-            side_effects.look(world)
+        for look in looks:
+            look(world)
         if on_step is not None and cluster.maintenance is not seen:
             seen = cluster.maintenance
             on_step(world)

@@ -7,7 +7,7 @@ from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import PlanError, filled_in, window_of
 from hvgui.lab.maintenance.night import Tried, run_night, steps_of_night, world_at_start
 from hvgui.lab.what_if.trial import Pause
-lazy from hvgui.lab.maintenance.risks import risk_findings, risks_of
+lazy from hvgui.lab.maintenance.risks import RestartWatch, risk_findings
 
 MAX_VMS_OF_NIGHT = 600
 """A patch night moves every VM twice. With more VMs, that is left to Plan maintenance."""
@@ -45,13 +45,15 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
     """Return the night with the usual choices. None: it can't be planned now, or takes too long to simulate."""
     try:
         start, choices = _usual_start(world, on_nodes_done)
+        start.expect_many_copies()
         steps = _StepBudget(_STEPS_OF_NIGHT, on_nodes_done)
-        night = run_night(start, choices, steps.take, on_step=steps.count_nodes)
+        restarts = RestartWatch(start)
+        night = run_night(start, choices, steps.take, on_step=steps.count_nodes, look=restarts.look)
         findings = night.findings
         if not any(finding.rating.is_trouble for finding in findings):
-            # The risks take another night, and can only change the color of one that looks good.
+            # The risks take as long as the night, and can only change the color of one that looks good.
             steps.allow(_STEPS_OF_NIGHT)
-            risks = risks_of(start, steps.take, choices=choices)
+            risks = tuple(restarts.try_failures(steps.take))
             findings = worst_first((*findings, *risk_findings(start.cluster, choices, risks)))
     except PlanError, _TooLongError:
         return None
@@ -69,11 +71,11 @@ def steps_of_patch_night(world: World, pause: Pause) -> SimulatedNight | None:
 
 
 def _usual_start(world: World, on_nodes_done: Callable[[int], None]) -> tuple[World, MaintenanceChoices]:
-    """Return the world at the start of the usual window, and the choices for that. Raises PlanError."""
+    """Return a copy of the world at the start of the usual window, and the choices for that. Raises PlanError."""
     choices = filled_in(world.cluster, world.now_ns)
     steps = _StepBudget(_STEPS_TO_EVENING, on_nodes_done)
     try:
         return world_at_start(world, window_of(choices)[0], steps.take), choices
     except _TooLongError:
         # Something is going on in every second until the evening.
-        return world, filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
+        return world.fork(), filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))

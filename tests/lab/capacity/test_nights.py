@@ -109,5 +109,5 @@ def test_options_share_the_demands_of_their_day(
 
 
 def test_options_try_no_failures_during_their_nights(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.delattr(patch_night, "risks_of")
+    monkeypatch.delattr(patch_night, "RestartWatch")
     assert all(option.night_seconds for option in capacity_options(_world(), _QUESTION))

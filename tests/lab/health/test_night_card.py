@@ -3,11 +3,14 @@
 import pytest
 
 from hvgui import Lab
-from hvgui.cluster.results.maintenance_plan import FindingKind
+from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceChoices
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import LONG_BLACKOUT_SECONDS
 from hvgui.lab.health.check import check_health
+from hvgui.lab.maintenance.choices import filled_in
+from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.patch_night import patch_night
+from hvgui.lab.maintenance.risks import RestartWatch, risks_of
 
 
 @pytest.mark.slow
@@ -18,6 +21,17 @@ def test_long_blackout_is_amber_in_a_night_although_connections_survive():
     assert findings[FindingKind.LONG_BLACKOUT].rating is Rating.WARNING
     assert min(blackouts[vm] for vm in findings[FindingKind.LONG_BLACKOUT].vms) >= LONG_BLACKOUT_SECONDS
     assert max(blackouts[vm] for vm in findings[FindingKind.UNNOTICED].vms) < LONG_BLACKOUT_SECONDS
+
+
+@pytest.mark.slow
+def test_risks_from_the_night_itself_are_those_of_the_plans_replay():
+    world = Lab.new(nodes=3, vms=6).world
+    choices = filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0))
+    restarts = RestartWatch(world)
+    run_night(world, choices, look=restarts.look)
+    risks = tuple(restarts.try_failures(lambda: None))
+    assert [risk.node for risk in risks] == list(choices.nodes)
+    assert risks == risks_of(world, lambda: None, choices=choices)
 
 
 def _shown_card(lab):

@@ -10,6 +10,7 @@ A "step" is a jump upward, a "pace" is growth per day, and `off` is the distance
 
 import math
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from itertools import groupby
 from statistics import median
 
@@ -61,12 +62,18 @@ _SPARSE_DAYS = 14
 _STEADY_SHARE = 0.25
 _ROUNDING_SHARE = 1e-6
 """Series are stored as 32-bit floats."""
+_MAX_KEPT_TRENDS = 128
 
 
 def trend_of(points: Sequence[tuple[float, float]], source: str = "history") -> UseTrend | None:
     """Return the trend of (day, use) pairs in ascending order of their days. None: they cover too little time."""
-    points = list(dict(points).items())  # One value for each day.
-    last_year = [(day, use) for day, use in points if day > points[-1][0] - _LONGEST_DAYS]
+    return _trend_of_days(tuple(dict(points).items()), source)
+
+
+@lru_cache(maxsize=_MAX_KEPT_TRENDS)
+def _trend_of_days(points: tuple[tuple[float, float], ...], source: str) -> UseTrend | None:
+    """Each copy of a cluster asks about the same past again. `points` has one value for each day."""
+    last_year = tuple((day, use) for day, use in points if day > points[-1][0] - _LONGEST_DAYS)
     points = last_year if len(last_year) >= _MIN_POINTS_FOR_JUMPS else points[-_MIN_POINTS_FOR_JUMPS:]
     if not points or points[-1][0] - points[0][0] < MIN_DAYS:
         return None
