@@ -62,6 +62,16 @@ def print_error(text: str) -> None:
     sys.stderr.write(f"hvgui: {one_line(text)}\n")
 
 
+def is_watched() -> bool:
+    """Return whether somebody sees the progress on a terminal."""
+    return sys.stderr.isatty()
+
+
+def print_meanwhile(lines: Iterable[str]) -> None:
+    """Print a first answer as progress, which stays out of the result on standard output."""
+    sys.stderr.write("".join(f"{one_line(line)}\n" for line in lines))
+
+
 def flush() -> None:
     """Flush standard output. Raises OutputError, or BrokenPipeError if the reader has closed the pipe."""
     with _output():
@@ -145,7 +155,7 @@ class Progress(Protocol):
 @contextmanager
 def progress(title: str) -> Iterator[Progress]:
     """Show progress on standard error: a bar in a terminal, or else a line every few seconds."""
-    if not sys.stderr.isatty():
+    if not is_watched():
         yield _Lines(title)
         return
     with _bar(title) as bar:

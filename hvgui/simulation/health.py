@@ -1,6 +1,7 @@
 """The result of `Lab.health`, with names instead of IDs. `hvgui health` prints the same."""
 
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,7 +12,7 @@ from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.reports.health_report import health_html
 from hvgui.lab.batch.earlier_reading import add_earlier
-from hvgui.lab.health.check import check_health
+from hvgui.lab.health.check import check_health, first_look_at
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.toml_tables import suggestion_text
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSince
@@ -25,6 +26,8 @@ if TYPE_CHECKING:
 
 HealthWatcher = Callable[[float], object]
 """Gets the share that is done, and returns False to cancel."""
+FindingsReader = Callable[[tuple["LabHealthFinding", ...]], object]
+"""Gets the first findings. It gets no rating, because the absence of findings means nothing yet."""
 _HEADS = ("Severity", "Finding", "Consequence")
 
 _REPORTS = OwnFiles()
@@ -156,7 +159,9 @@ class LabHealth:
         return as_html(_HEADS if rows else (), rows[:MAX_ROWS], len(rows), self.verdict)
 
 
-def health_of(world: World, since: Path | None, watch: HealthWatcher | None) -> LabHealth:
+def health_of(
+    world: World, since: Path | None, watch: HealthWatcher | None, on_first_findings: FindingsReader | None
+) -> LabHealth:
     """Check a copy of the simulation. Raises LabError or InventoryError."""
 
     def on_progress(share: float) -> None:
@@ -165,6 +170,9 @@ def health_of(world: World, since: Path | None, watch: HealthWatcher | None) -> 
 
     copy = world.fork()
     earlier = None if since is None else add_earlier(copy.cluster, since)
+    if on_first_findings is not None:
+        first = first_look_at(copy, earlier, partial(on_progress, 0.0))
+        on_first_findings(tuple(map(for_programs, first.findings)))
     return LabHealth(check_health(copy, on_progress, earlier), copy.cluster)
 
 

@@ -57,7 +57,7 @@ from hvgui.lab.maintenance.choices import (
 )
 from hvgui.lab.maintenance.last_night import compare_last_night
 from hvgui.lab.maintenance.night_harm import judge_plan
-from hvgui.lab.maintenance.planning import FirstNightReader, PlanWatcher, plan_maintenance
+from hvgui.lab.maintenance.planning import EstimateReader, FirstNightReader, PlanWatcher, plan_maintenance
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.process_pool import open_executor
 from hvgui.requests.health.report import HealthFinding
@@ -340,6 +340,7 @@ class PlanWork(NamedTuple):
     processes: int | None
     scheduler: str
     watch: PlanWatcher | None
+    on_estimate: EstimateReader | None = None
     on_first_night: FirstNightReader | None = None
 
 
@@ -380,7 +381,13 @@ class LabMaintenancePlan:
         choices = filled_in(world.cluster, world.now_ns, choices)
         with open_executor(work.processes, work.scheduler) as executor:
             self.forecast: MaintenanceForecast = plan_maintenance(
-                world, choices, executor, work.watch, runs=work.seeds, on_first_night=work.on_first_night
+                world,
+                choices,
+                executor,
+                work.watch,
+                runs=work.seeds,
+                on_estimate=work.on_estimate,
+                on_first_night=work.on_first_night,
             )
         """Everything that the window and the report show, with IDs instead of names."""
         self.real_night = night
@@ -388,7 +395,7 @@ class LabMaintenancePlan:
 
     def __getstate__(self) -> dict[str, object]:
         # The function that watched belongs to this process, and often can't be pickled.
-        return self.__dict__ | {"_work": self._work._replace(watch=None, on_first_night=None)}
+        return self.__dict__ | {"_work": self._work._replace(watch=None, on_estimate=None, on_first_night=None)}
 
     @property
     def cluster(self) -> Cluster:

@@ -2,7 +2,7 @@
 
 import argparse
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from hvgui.cli.files import check_outputs, print_recording_notes, write_outputs
@@ -13,9 +13,11 @@ from hvgui.cli.terminal import (
     FAILURE,
     SUCCESS,
     BadInputError,
+    is_watched,
     print_error,
     print_json,
     print_lines,
+    print_meanwhile,
     progress,
 )
 from hvgui.cluster.cluster import Cluster
@@ -25,6 +27,8 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, is_json_table, kind_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.health import LabHealth, LabHealthFinding
+
+_MAX_FIRST_LINES = 10
 
 
 def add_health_arguments(parser: argparse.ArgumentParser) -> None:
@@ -90,7 +94,12 @@ def run_health(options: argparse.Namespace) -> int:
         if is_json_table(checked):
             print_error(f"{checked.name} is a table, whose sizes Health doesn't read. {INSTEAD[FileKind.TABLE]}")
         with progress(f"Checking {cluster.name}") as bar:
-            health = lab.health(options.since, watch=lambda share: bar.reached(share, 1.0, "simulating failures"))
+            health = lab.health(
+                options.since,
+                watch=lambda share: bar.reached(share, 1.0, "simulating failures"),
+                # One host has nothing to simulate, so its whole answer comes as soon.
+                on_first_findings=_print_first_findings if is_watched() and not cluster.is_standalone else None,
+            )
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if options.html is not None:
@@ -104,6 +113,14 @@ def run_health(options: argparse.Namespace) -> int:
         if options.html is not None:
             print_lines([f"The report was saved as {options.html}."])
     return FAILURE if options.strict and health.may_be_critical else SUCCESS
+
+
+def _print_first_findings(findings: Sequence[LabHealthFinding]) -> None:
+    lines = [f"  {_headline(finding)}" for finding in findings if not finding.accepted]
+    if len(lines) > _MAX_FIRST_LINES:
+        lines[_MAX_FIRST_LINES - 1 :] = [f"  and {len(lines) - _MAX_FIRST_LINES + 1:,} more"]
+    if lines:
+        print_meanwhile(["Found so far. The whole answer follows:", *lines, ""])
 
 
 def _for_programs(health: LabHealth, cluster: Cluster) -> dict[str, object]:
@@ -154,9 +171,13 @@ def _text_lines(health: LabHealth) -> Iterator[str]:
     yield from (f"{heading}: {'; '.join(phrases)}." for heading, phrases in basis.items() if phrases)
 
 
-def _finding_lines(finding: LabHealthFinding) -> Iterator[str]:
+def _headline(finding: LabHealthFinding) -> str:
     status = "Accepted" if finding.accepted else finding.severity.capitalize()
-    yield f"{status}{', new' if finding.is_new else ''}: {finding.title}"
+    return f"{status}{', new' if finding.is_new else ''}: {finding.title}"
+
+
+def _finding_lines(finding: LabHealthFinding) -> Iterator[str]:
+    yield _headline(finding)
     yield f"  {finding.consequence}"
     if finding.questions:
         yield f"  Affects: {', '.join(finding.questions)}"

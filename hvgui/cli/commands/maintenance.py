@@ -8,6 +8,7 @@ import sys
 import textwrap
 from collections.abc import Iterator
 from concurrent.futures import BrokenExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any, cast
 
@@ -24,20 +25,24 @@ from hvgui.cli.terminal import (
     SUCCESS,
     BadInputError,
     format_table,
+    is_watched,
     print_error,
     print_json,
     print_lines,
+    print_meanwhile,
     progress,
 )
 from hvgui.cluster.records.past_nights import NightStep
-from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceForecast, Stage, format_minutes
+from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceForecast, SimulatedNight, Stage, format_minutes
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.rules.measurements.patch_times import USUAL_RESTART_SECONDS
+from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.units import in_seconds, one_line
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.runbook_report import runbook_files
 from hvgui.lab.maintenance.choices import USUAL_START
+from hvgui.lab.maintenance.first_estimate import estimate_text, is_worth_estimating
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS
 from hvgui.simulation.maintenance import NAMED_VALUES, LabMaintenancePlan, LabWayOut, MaintenanceOptions, word_of
@@ -305,7 +310,9 @@ def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
     chosen = cast(MaintenanceOptions, {key: getattr(options, key) for key in MaintenanceOptions.__annotations__})
     try:
         lab = load_lab(options.named)
-        with progress(f"Planning {lab.world.cluster.name}") as bar:
+        cluster = lab.world.cluster
+        wants_estimate = is_watched() and is_worth_estimating(cluster)
+        with progress(f"Planning {cluster.name}") as bar:
             reached = 0.0
 
             def watch(stage: Stage, done: int, total: int) -> bool:
@@ -320,7 +327,8 @@ def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
                 processes=options.workers,
                 scheduler=options.scheduler,
                 watch=watch,
-                on_first_night=_print_first_night if len(lab.world.cluster.vms) >= _SLOW_FROM_VMS else None,
+                on_estimate=partial(_print_estimate, cluster.calendar) if wants_estimate else None,
+                on_first_night=_print_first_night if len(cluster.vms) >= _SLOW_FROM_VMS else None,
                 **chosen,
             )
     except (LabError, InventoryError) as error:
@@ -329,12 +337,15 @@ def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
         raise BadInputError("A worker process ended unexpectedly. Try again, or use --workers 0.") from None
 
 
+def _print_estimate(calendar: Calendar, night: SimulatedNight) -> None:
+    print_meanwhile(_wrapped(estimate_text(night, calendar)))
+
+
 def _print_first_night(forecast: MaintenanceForecast) -> None:
-    """Print the first night as progress, which stays out of the result on standard output."""
     night = forecast.night
     ending = f"{'stops' if night.stopped else 'ends'} at {forecast.clock(night.end_ns)}"
     sentences = (f"The first simulated night {ending}.", forecast.headline, "The answer follows after all runs.")
-    sys.stderr.writelines(f"{line}\n" for line in _wrapped(one_line(" ".join(filter(None, sentences)))))
+    print_meanwhile(_wrapped(one_line(" ".join(filter(None, sentences)))))
 
 
 def _text_lines(plan: LabMaintenancePlan) -> Iterator[str]:

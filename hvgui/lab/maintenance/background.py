@@ -279,10 +279,12 @@ class PlanRunner:
             raise PlanCanceledError
         start_ns = window_of(planning.choices)[0]
         saved = self._saved_start
-        if saved is None or (saved.present_state, saved.start_ns) != (state, start_ns):
-            if is_worth_estimating(world, planning.choices):
-                jobs_of_first_result += 1
-                planning.estimate = planner.first_estimate(state)
+        if saved is not None and (saved.present_state, saved.start_ns) != (state, start_ns):
+            saved = None
+        if is_worth_estimating(world.cluster):
+            jobs_of_first_result += 1
+            planning.estimate = planner.first_estimate(state if saved is None else saved.state_at_start)
+        if saved is None:
             saved = self._saved_start = _SavedStart(state, start_ns, planner.state_at_start(state))
         return planner.plan(saved.state_at_start)
 

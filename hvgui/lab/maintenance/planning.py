@@ -70,6 +70,8 @@ Workers = Callable[[bytes, Sequence[Job]], Results]
 """Runs jobs on a saved state."""
 PlanWatcher = Callable[[Stage, int, int], bool]
 """Called with the numbers of finished and total jobs of a stage. Returning False cancels planning."""
+EstimateReader = Callable[[SimulatedNight], None]
+"""Called before any night is simulated, if one node's turn tells its length. See `first_estimate.py`."""
 FirstNightReader = Callable[[MaintenanceForecast], None]
 """Called once, as soon as one night is simulated. The other nights can still change its answer."""
 
@@ -96,6 +98,7 @@ def plan_maintenance(
     *,
     runs: int = RUNS,
     stages: Collection[Stage] = tuple(Stage),
+    on_estimate: EstimateReader | None = None,
     on_first_night: FirstNightReader | None = None,
 ) -> MaintenanceForecast:
     """Return the forecast of a plan, without changing the simulation. If it's canceled, it has the results so far.
@@ -104,6 +107,9 @@ def plan_maintenance(
     workers fail, the executor's exception is raised.
     """
     choices = filled_in(world.cluster, world.now_ns, choices)
+    # In this process, because a worker takes longer to start than the estimate does.
+    if on_estimate is not None and (estimate := first_estimate(world, between_steps, choices=choices)):
+        on_estimate(estimate)
     workers = _inline_workers() if executor is None else partial(_run_in_executor, executor)
     planner = Planner(world, choices, workers, watch or (lambda *_: True))
     planner.on_first_night = on_first_night
@@ -126,7 +132,7 @@ class Planner:
         self._watch = watch
 
     def first_estimate(self, state: bytes) -> SimulatedNight | None:
-        """Return a rough night to show early, given the present saved state. See `first_estimate.py`."""
+        """Return a rough night to show early, given a saved state up to its start. See `first_estimate.py`."""
         with closing(self._workers(state, (partial(first_estimate, choices=self._choices),))) as results:
             night: SimulatedNight | None = next(results)[1]
         return night

@@ -3,12 +3,13 @@
 import json
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab, cli
-from hvgui.cli.terminal import BAD_INPUT
+from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED
 from tests.harness.clusters.ailing_cluster import ISO_KEY, ailing_inventory, ailing_record
 from tests.harness.inventories.written_inventory import write_inventory
 
@@ -36,6 +37,29 @@ def test_text_begins_with_the_answer_and_only_strict_fails(capsys: Capture) -> N
     assert "  Fix: Eject" in said
     assert cli.main(["health", "november.json", "--strict"]) == 1
     assert cli.main(["health", "october.json", "--strict"]) == 0
+
+
+@pytest.mark.slow
+def test_terminal_gets_first_findings_and_the_same_whole_answer(capsys: Capture, monkeypatch) -> None:
+    assert cli.main(["health", "november.json", "--json", "--strict"]) == 1
+    piped = capsys.readouterr()
+    monkeypatch.setattr("hvgui.cli.commands.health.is_watched", lambda: True)
+    assert cli.main(["health", "november.json", "--json", "--strict"]) == 1
+    watched = capsys.readouterr()
+    assert watched.out == piped.out
+    assert "Found so far" not in piped.err
+    assert "The whole answer follows:\n  Critical: PINNED has an ISO from a local disk" in watched.err
+
+
+@pytest.mark.slow
+def test_first_findings_come_before_the_complete_check_and_none_is_no_news(capsys: Capture, monkeypatch) -> None:
+    monkeypatch.setattr("hvgui.cli.commands.health.is_watched", lambda: True)
+    monkeypatch.setattr("hvgui.simulation.health.check_health", Mock(side_effect=KeyboardInterrupt))
+    for named, has_findings in (("november.json", True), ("medium-business-6", False)):
+        assert cli.main(["health", named]) == INTERRUPTED
+        printed = capsys.readouterr()
+        assert not printed.out
+        assert printed.err.lstrip().startswith("Found so far" if has_findings else "hvgui: interrupted")
 
 
 @pytest.mark.slow

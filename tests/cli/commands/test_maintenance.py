@@ -13,7 +13,7 @@ from hvgui.cli.arguments import parse
 from hvgui.cli.commands.maintenance import arguments_of
 from hvgui.cluster.records.vm_settings import DvdImage
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, format_minutes
 from hvgui.cluster.values.ids import NodeId
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.messages.errors import LabError
@@ -208,14 +208,21 @@ def test_plan_names_the_fix_of_health_for_a_vm_that_cannot_move(capsys: Said, la
 
 
 @pytest.mark.slow
-def test_large_cluster_tells_its_first_night_before_the_answer(lab: str, capsys: Said, monkeypatch) -> None:
+def test_large_cluster_tells_its_estimate_and_its_first_night_before_the_answer(
+    lab: str, capsys: Said, monkeypatch
+) -> None:
     monkeypatch.setattr("hvgui.cli.commands.maintenance._SLOW_FROM_VMS", 2)
+    monkeypatch.setattr("hvgui.lab.maintenance.first_estimate._SLOW_FROM_VMS", 2)
+    monkeypatch.setattr("hvgui.cli.commands.maintenance.is_watched", lambda: True)
     main(["maintenance", lab, *QUICK, "--json"])
     printed = capsys.readouterr()
     nights = []
-    plan = Lab.open(lab).plan_maintenance(start="00:10", seeds=2, on_first_night=nights.append)
+    plan = Lab.open(lab).plan_maintenance(
+        start="00:10", seeds=2, on_estimate=nights.append, on_first_night=nights.append
+    )
 
-    (first,) = nights
+    estimate, first = nights
+    assert printed.err.startswith(f"Judging by one node, it takes about {format_minutes(estimate.seconds)} and ends")
     assert (first.night, first.other_runs) == (plan.forecast.night, ())
     assert f"The first simulated night ends at {first.clock(first.night.end_ns)}." in printed.err
     assert json.loads(printed.out)["range"]["runs"] == 2

@@ -411,7 +411,7 @@ def test_estimate_is_shown_as_unchecked_until_the_forecast_replaces_it(
     window = _open(qtbot, _lab(furnished))
     try:
         qtbot.waitUntil(lambda: window.sheet.chart.chart is not None)
-        assert label_text(window, "verdict").startswith("With the present loads, it would end at about 2")
+        assert label_text(window, "verdict").startswith("Judging by one node, it takes about")
         assert label_text(window, "verdict").endswith("is still being checked.")
         assert window.sheet.chart.summary() == "Unfinished: the night is still being checked."
         assert _is_withheld(window)

@@ -236,17 +236,18 @@ def _drain_again(world: World, node: NodeId) -> bool:
 # Installing and restarting
 
 
-def _duration_factor(world: World, node: NodeId, step: PlanStep) -> float:
-    """Return how much longer than planned a step takes on a node."""
+def duration_factor(world: World, node: NodeId, step: PlanStep, spread: float) -> float:
+    """Return how much longer than planned a node takes to install or to restart. It's the same at any time."""
     # The node is part of the index, not the object: stored labs depend on that.
     drawn = uniform(world.random_key, RandomStream.MAINTENANCE, 0, 2 * node + (step is PlanStep.RESTARTING))
-    return 1.0 + world.cluster.maintenance.spread * (2.0 * drawn - 1.0)
+    return 1.0 + spread * (2.0 * drawn - 1.0)
 
 
 def _installed_ns(world: World, node: NodeId) -> int:
     """Return when a node of the batch that is installing has finished."""
     plan = world.cluster.maintenance
-    return plan.step_since_ns + nanoseconds(plan.install_seconds * _duration_factor(world, node, PlanStep.INSTALLING))
+    factor = duration_factor(world, node, PlanStep.INSTALLING, plan.spread)
+    return plan.step_since_ns + nanoseconds(plan.install_seconds * factor)
 
 
 def _install(world: World) -> None:
@@ -383,7 +384,7 @@ def _restart(world: World) -> None:
 def _boot_later(world: World, node: NodeId, since_ns: int) -> None:
     """Let a node that is off boot so that it joins when its restart is over."""
     plan = world.cluster.maintenance
-    factor = _duration_factor(world, node, PlanStep.RESTARTING)
+    factor = duration_factor(world, node, PlanStep.RESTARTING, plan.spread)
     if plan.restart_seconds is None:
         off_seconds = plan.offline_seconds
         boot_seconds = NODE_BOOT_SECONDS

@@ -42,6 +42,7 @@ from hvgui.gui.model.labels.pool_states import repair_text
 from hvgui.gui.model.remaining_troubles import remaining_troubles
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.judge import judge, reasons_of
+from hvgui.lab.maintenance.first_estimate import estimate_text
 from hvgui.lab.maintenance.headline import headline_of
 from hvgui.lab.maintenance.night_harm import ASSUMED_TIMES, MORE_RUNS, harm_of_plan, likely_troubles
 
@@ -93,10 +94,7 @@ def plan_answer(planner: NightPlanner, cluster: Cluster) -> Brief:
         return Brief(
             tr("The chart is unfinished. The verdict follows when the whole night has been simulated."), code=PENDING
         )
-    template = (
-        "With the present loads, it would end at about {end}. Whether it works that night is still being checked."
-    )
-    return Brief(tr(template, end=unfinished.clock(unfinished.night.end_ns)), code=PENDING)
+    return Brief(estimate_text(planner.planning.estimate, unfinished.calendar), code=PENDING)
 
 
 def forecast_answer(forecast: MaintenanceForecast, cluster: Cluster) -> Brief:
