@@ -35,6 +35,8 @@ class MigrationBookings:
         """Each booked VM still has its memory on its old node, and has reserved it on its target."""
         self._second_round = cluster.fork()
         """The first round has arrived, and the VMs that have waited for it are under way."""
+        self._refusals_under_way: dict[Migration, tuple[Problem, ...]] = {}
+        """Planning asks about one migration several times before it books the next."""
         self._task_ids = count(max(cluster.tasks, default=0) + 1)
         self.leaders: dict[VmId, Migration] = {}
         """For each VM that the cluster moves unasked, the migration that takes it along."""
@@ -52,16 +54,21 @@ class MigrationBookings:
         """Return whether a migration only fits in the second round."""
         if not self._has_rounds:
             return False
-        refusals = refusals_of(request, self._under_way)
+        refusals = self._refuse_under_way(request)
         if not refusals or not all(isinstance(refusal, LackOfMemory) for refusal in refusals):
             return False
         vm = self.arrived.vms[request.vm]
         takes_others = neighbours(self.arrived, vm) or affinity_companions(self.arrived, vm, request.to)
         return not takes_others and not refusals_of(request, self._second_round)
 
+    def _refuse_under_way(self, request: Migration) -> tuple[Problem, ...]:
+        if request not in self._refusals_under_way:
+            self._refusals_under_way[request] = refusals_of(request, self._under_way)
+        return self._refusals_under_way[request]
+
     def _refusals_in_first_round(self, request: Migration) -> tuple[Problem, ...]:
         """A migration must also leave the second round its memory."""
-        refusals = refusals_of(request, self._under_way)
+        refusals = self._refuse_under_way(request)
         if refusals or not self._has_rounds:
             return refusals
         return tuple(found for found in refusals_of(request, self._second_round) if isinstance(found, LackOfMemory))
@@ -121,6 +128,7 @@ class MigrationBookings:
         task_id = TaskId(next(self._task_ids))
         task = Task(task_id, kind, vm.id, vm.owner, to, state, Phase.SETUP, 0, reserved_bytes=vm.assigned_bytes)
         its_round = self._second_round if is_later else self._under_way
+        self._refusals_under_way.clear()
         its_round.put(task)
         its_round.put(replace(its_round.vms[vm.id], task=task_id))
         self.arrived.put(replace(vm, owner=to))
@@ -136,5 +144,5 @@ def as_booted(vm: VirtualMachine) -> VirtualMachine:
 
 
 def refusals_of(request: Migration, cluster: Cluster) -> tuple[Problem, ...]:
-    """Return what refuses a migration. Obstacles are quicker to find, but those that rest on a guess refuse nothing."""
-    return request.refusals(cluster) if request.obstacles(cluster) else ()
+    """Return what refuses a migration. Obstacles that rest on a guess refuse nothing."""
+    return request.refusals(cluster)

@@ -9,7 +9,7 @@ from PySide6.QtCore import QObject, QTimer
 from hvgui.gui.model.health import Depth
 from hvgui.gui.model.live_query import MAX_TIMES_GIVING_WAY, LiveQuery
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.model.scheduling import precedence
+from hvgui.gui.model.scheduling import precedence, slices
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.model.scheduling.precedence import is_user_waiting
 from hvgui.gui.shell import preloader
@@ -97,6 +97,18 @@ def test_long_answer_does_not_leave_the_background_stale(bridge):
     badge.query.ask()
     assert len(badge.sent) == 1, "with an answer, it has time again"
     badge.query.cancel()
+
+
+@pytest.mark.parametrize(("gives_way", "turns"), [(False, 1), (True, slices._MAX_RESTS + 1)])
+def test_slices_that_give_way_rest_while_the_user_waits_but_not_forever(bridge, gives_way, turns):
+    user = Asker(bridge)
+    work = slices.Slices("test", bridge, gives_way=gives_way)
+    work.begin(iter(()), at_once=False)
+    for _ in range(turns):
+        assert work.is_busy
+        work._run_next_slice()
+    assert not work.is_busy
+    user.answer()
 
 
 def test_question_of_a_deleted_dialog_holds_nothing_up(bridge):

@@ -12,6 +12,8 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.placing.migration_bookings import MigrationBookings
 from hvgui.requests.placing.migration_planning import plan, planning
 from hvgui.requests.placing.migrations import MigrationChoices
 from tests.harness.engine.engine_world import guest, lab_record
@@ -118,3 +120,11 @@ def test_no_assignment_of_up_to_seven_vms_moves_more_and_targets_stay(seed):
     assert fits([targets.get(vm) for vm in choices.vms])
     busy = {node: dice.random() for node in nodes}
     assert _targets(filter(None, planning(choices, cluster, busy, plans))) == targets
+
+
+def test_refusal_that_the_bookings_remember_ends_with_the_next_booking():
+    bookings = MigrationBookings(_cluster((4, 4), (6,)), has_rounds=True)
+    first, second = LiveMigrate(0, 1, queue=True), LiveMigrate(1, 1, queue=True)
+    assert bookings._refuse_under_way(second) == ()
+    bookings.book(first)
+    assert [refusal.code for refusal in bookings._refuse_under_way(second)] == ["memory"]

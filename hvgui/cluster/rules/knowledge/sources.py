@@ -205,9 +205,11 @@ def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None
     number = subject_of(subject)
     origins = []
     for shared in cluster.sources.origins:
+        if shared.input is not what or number not in shared.subjects:
+            origins.append(shared)
+            continue
         values = list(shared.values)
-        if shared.input is what and number in shared.subjects:
-            values[shared.subjects.index(number)] = float(_FIGURES[what].value(subject))
+        values[shared.subjects.index(number)] = float(_FIGURES[what].value(subject))
         origins.append(SharedOrigin(shared.input, shared.origin, shared.subjects, tuple(values)))
     cluster.put(InputSources(tuple(origins)))
 

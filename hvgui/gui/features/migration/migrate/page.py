@@ -86,7 +86,7 @@ class MigratePage(Page):
 
     def _plan_anew(self) -> None:
         if not self._is_resting:
-            self.planner.plan_anew(self.form.choices)
+            self.planner.plan_anew(self.form.choices, lacks_target=self.form.is_choosing_target)
 
     def _heed_forecast(self) -> None:
         """Only the engine knows all that the migrations of several VMs do to each other."""

@@ -10,6 +10,7 @@ from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.model.migration import cpu_shares
+from hvgui.gui.model.scheduling.precedence import RankedWork
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.lab.drafts.draft import (
     CheckedRequest,
@@ -30,7 +31,7 @@ _CHECKS_PER_SLICE = 50
 _DELAY_MS = 10
 
 
-class MigrationPlanner(QObject):
+class MigrationPlanner(RankedWork):
     """Turns the form's choices into a draft, a few checks at a time."""
 
     changed = Signal()
@@ -42,12 +43,18 @@ class MigrationPlanner(QObject):
         self._refused: dict[Request, tuple[Problem, ...]] = {}
         self._planning = Slices("plan migrations", self, steps=_CHECKS_PER_SLICE, delay_ms=_DELAY_MS)
 
-    def plan_anew(self, choices: MigrationChoices) -> None:
+    @property
+    def is_awaited(self) -> bool:
+        """Whether the dialog has no draft until the planning ends."""
+        return self.draft.is_checking and self._planning.is_busy
+
+    def plan_anew(self, choices: MigrationChoices, *, lacks_target: bool = False) -> None:
         """Discard the draft, because the choices have changed. Nothing can be sent until there is a new one."""
         self._planning.stop()
         self.forget_refusals()
         self._publish(MigrateDraft(kind=choices.kind, choices=choices, is_checking=True))
-        self.refresh(choices)
+        if not lacks_target:  # The form is about to propose one.
+            self.refresh(choices)
 
     def refresh(self, choices: MigrationChoices) -> None:
         """Check the same choices again. The draft stays in use meanwhile."""
