@@ -5,7 +5,8 @@ screen). Times are processor seconds of the program and its worker processes tog
 compare with `--against`: two installations take turns, and the ratio is this one's time divided by the other's.
 
     small    20 VMs on 3 nodes, from `hvgui new`
-    tight    300 VMs on 8 nodes, from an inventory: nearly full, with VMs that can't move, and a week of events
+    medium   80 VMs, the sample Medium business. `inherited` is the sample Inherited cluster.
+    tight    500 VMs on 12 nodes, from an inventory: nearly full, with VMs that can't move, and a week of events
     large    3,000 VMs on 32 nodes, from `hvgui new`
     crowded  like tight, with 3,000 VMs on 32 nodes
 
@@ -21,11 +22,13 @@ Linux only.
 import argparse
 import json
 import os
+import re
 import resource
 import shutil
 import subprocess
 import sys
 import tempfile
+from contextlib import suppress
 from fnmatch import fnmatch
 from pathlib import Path
 
@@ -36,14 +39,16 @@ sys.path.insert(0, str(Path(__file__).parent))
 from waiting.guide_page import row_names, write_times
 from waiting.in_python import PYTHON, add_history, measure_python
 from waiting.in_window import SAMPLE, START, WINDOW, measure_window
-from waiting.inputs import IMPORTED, LABS, commands, creation, inventory, table
+from waiting.inputs import FIRST_WORDS, IMPORTED, LABS, SAMPLES, commands, creation, inventory, table
 from waiting.rows import digest
 
-USUAL = ("*/none", "*/sample", "*/cli/small", "*/tight", "*/python/large", "first-screen/*", "new/*", "import-*/cli/*")
+USUAL = ("*/none", "*/sample", "*/medium", "*/tight", "health*/cli/inherited", "*/python/large", "first-screen/*")
+USUAL += ("new/*", "import-*/cli/*")
 USUAL += ("migrate*/python/crowded", "add-disk/python/crowded", "what-happened/cli/crowded", "verify/cli/large")
 SLOW = ("maintenance/cli/tight", "maintenance/window/*", "maintenance/*/large", "capacity/*/large", "what-if/*/large")
 SLOW += ("capacity/cli/tight", "what-if/cli/tight", "capacity/window/*", "what-if/window/*", "*-busy-rest/*")
-SLOW += ("migrate-left-open/*",)
+SLOW += ("migrate-left-open/*", "maintenance/*/medium", "health-first/cli/medium")  # That sample has no findings.
+ALL_LABS = (*LABS, *SAMPLES)
 PROGRAMS = {
     "import": "from hvgui import Lab",
     "example": """from hvgui import Lab
@@ -79,20 +84,31 @@ class Installation:
             text = output.read() or errors.read()
             return child.returncode, text, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
-    def seconds_to_first_output(self, *arguments: str) -> float:
+    def seconds_until_shown(self, words: bytes, *arguments: str) -> float | None:
+        """Run a command on a terminal until it shows these words. None: it ends without them."""
+        screen, terminal = os.openpty()
         command = [self.python, *arguments]
-        with subprocess.Popen(command, cwd=self.folder, env=self.variables, stdout=subprocess.PIPE) as child:
-            child.stdout.read(1)
+        with subprocess.Popen(command, cwd=self.folder, env=self.variables, stdout=terminal, stderr=terminal) as child:
+            os.close(terminal)
+            shown = b""
+            with suppress(OSError):  # The command has ended.
+                while not re.search(words, shown):
+                    shown += os.read(screen, 65_536)
             process = psutil.Process(child.pid)
             processes = [process, *process.children(recursive=True)]
             seconds = sum(sum(one.cpu_times()[:4]) for one in processes)
-            child.kill()
-        return seconds
+            for one in processes:
+                with suppress(psutil.NoSuchProcess):
+                    one.kill()
+        os.close(screen)
+        return seconds if re.search(words, shown) else None
 
     def prepare(self, lab: str, features: list[str]) -> None:
-        if lab not in LABS:
+        if lab not in ALL_LABS:
             return
-        if not (self.folder / f"{lab}.hvlab").exists():
+        if lab in SAMPLES and not (self.folder / f"{lab}.hvlab").exists():
+            self.run("-c", f"from hvgui import Lab; Lab.sample('{SAMPLES[lab]}').save('{lab}.hvlab')")
+        elif not (self.folder / f"{lab}.hvlab").exists():
             (self.folder / f"{lab}.csv").write_text(table(LABS[lab][1], self.seed))
             if lab in IMPORTED:
                 (self.folder / f"{lab}.json").write_text(json.dumps(inventory(*LABS[lab], self.seed)))
@@ -108,10 +124,11 @@ class Installation:
     def measure(self, interface: str, lab: str, features: list[str]) -> list[list]:
         self.prepare(lab, features)
         first = features[0]
-        if first == "capacity-first":
-            return [[first, self.seconds_to_first_output("-m", "hvgui", *commands(lab, self.seed)[first]), 0, "", ""]]
+        if interface == "cli" and first in FIRST_WORDS:
+            seconds = self.seconds_until_shown(FIRST_WORDS[first], "-m", "hvgui", *commands(lab, self.seed)[first])
+            return [[first, seconds, 0, "", ""]]
         if interface == "cli" or first in PROGRAMS:
-            arguments = ["--help"] if first == "help" else commands(lab, self.seed)[first] if lab in LABS else []
+            arguments = ["--help"] if first == "help" else commands(lab, self.seed)[first] if lab in ALL_LABS else []
             arguments = ["-m", "hvgui", *arguments] if arguments else ["-c", PROGRAMS[first]]
             code, text, seconds, mb = self.run(*arguments, limit=self.limit)
             if code not in (0, 1):
@@ -121,7 +138,7 @@ class Installation:
             return [[first, seconds, round(mb), digest(text), ""]]
         if first in ("start-page", "first-screen"):
             opened = [] if first == "start-page" else ["Medium business" if lab == "sample" else "window.hvlab"]
-            if lab in LABS:
+            if lab in ALL_LABS:
                 (self.folder / "window.hvlab").write_bytes((self.folder / f"{lab}.hvlab").read_bytes())
             text = self.run("-c", START, first, *opened)[1]
         else:
@@ -137,7 +154,7 @@ def turns() -> list[tuple[str, str, list[str]]]:
     found = [("cli", "none", ["help"]), ("python", "none", ["import"]), ("window", "none", ["start-page"])]
     found += [("python", "none", ["storm"]), ("window", "sample", ["first-screen"])]
     found += [("python", "sample", ["example"]), *(("window", "sample", [feature]) for feature in SAMPLE)]
-    for lab in LABS:
+    for lab in ALL_LABS:
         found += [("cli", lab, [feature]) for feature in commands(lab, 0)]
         found += [("python", lab, PYTHON.split()), ("window", lab, ["first-screen"]), ("window", lab, WINDOW)]
     return found

@@ -50,6 +50,23 @@ def first_night(lab) -> None:
     lab.plan_maintenance(on_first_night=nights.append, watch=lambda *_: not nights)
 
 
+def first_length(lab) -> None:
+    """Stop as soon as the night's length is told, by an estimate or else by the first night."""
+    if "on_estimate" not in inspect.signature(lab.plan_maintenance).parameters:
+        first_night(lab)
+        return
+
+    def stop(_night) -> None:
+        raise _AnsweredError
+
+    with suppress(_AnsweredError):
+        lab.plan_maintenance(on_estimate=stop, on_first_night=stop)
+
+
+class _AnsweredError(Exception):
+    pass
+
+
 def python_features(name: str) -> dict:
     """Return what prepares each feature, untimed, and the feature."""
     from hvgui import Lab
@@ -100,6 +117,7 @@ def python_features(name: str) -> dict:
         "what-if": (opened, lambda lab: lab.what_if()),
         "maintenance": (opened, lambda lab: lab.plan_maintenance()),
         "first-night": (opened, first_night),
+        "first-length": (opened, first_length),
         "three-reports": (opened, lambda lab: (lab.health(), lab.what_if(), lab.validate())),
         "balance": (opened, lambda lab: lab.balance_plan()),
         "validate": (opened, lambda lab: lab.validate()),
@@ -111,8 +129,8 @@ def python_features(name: str) -> dict:
 
 
 PYTHON = "open save migrate migrate-again migrate-busy add-disk add-disk-busy import-vm import-vm-busy memory "
-PYTHON += "memory-busy health capacity what-if three-reports maintenance first-night balance validate what-happened "
-PYTHON += "day 6h-after-crash day-figures"
+PYTHON += "memory-busy health capacity what-if three-reports maintenance first-length first-night balance validate "
+PYTHON += "what-happened day 6h-after-crash day-figures"
 
 
 def storm_feature() -> dict:

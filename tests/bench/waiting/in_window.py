@@ -61,7 +61,16 @@ EDITED = [f"{job}-edit" for job in DIALOGS]
 STALL = "add-disks-stall"
 """The longest time for which Add disk for `_SEVERAL` VMs keeps the window from responding."""
 _SEVERAL = 50
-WINDOW = ["settle", *IDLE, *EDITED, STALL, *PAGES, "what-happened", "idle", "idle-migrate", *BUSY, "day"]
+SHOWN = [f"{job}-shown" for job in DIALOGS]
+"""From the command until the dialog is painted."""
+PAUSES = [f"{job}-pause" for job in DIALOGS]
+"""The longest time for which a dialog keeps the window from responding, from the command until all is quiet."""
+UNTICK = "migrate-untick"
+"""In Migrate for `_SEVERAL` VMs, from clearing one row's check box to the color."""
+FIRST_LENGTH = "maintenance-first"
+"""From the command until Plan maintenance tells when the night ends, by an estimate or else by the first night."""
+WINDOW = ["settle", *SHOWN, *IDLE, *EDITED, UNTICK, *PAUSES, STALL, FIRST_LENGTH, *PAGES]
+WINDOW += ["what-happened", "idle", "idle-migrate", *BUSY, "day"]
 SAMPLE = ["click-to-migrate", "first-import", "migrate-left-open"]
 """In Medium business: from the click on its card to the color of Migrate, opened at once; the color of the first
 Import, once all is quiet; and a minute with Migrate open and the clock running."""
@@ -207,20 +216,77 @@ class Window:
         self.until(lambda: dialog.job.draft.requests not in ((), earlier))
         self.await_forecast(needs_verdict=needs_verdict)
 
-    def longest_stall(self) -> float:
+    def several_refs(self) -> tuple:
         from hvgui.gui.model.objects import vm_ref
 
+        return tuple(map(vm_ref, sorted(self.app.bridge.cluster.vms)[:_SEVERAL]))
+
+    def longest_stall(self, job: str, refs: tuple) -> float:
         def note_turn() -> None:
             turns.append(time.thread_time())
 
-        refs = tuple(map(vm_ref, sorted(self.app.bridge.cluster.vms)[:_SEVERAL]))
         turns = [time.thread_time()]
         self.qt.eventDispatcher().awake.connect(note_turn)
-        self.main.services.run_command(DIALOGS["add-disk"], refs=refs)
-        self.await_forecast(needs_verdict=True)
+        self.main.services.run_command(DIALOGS[job], refs=refs)
         self.settle()
         self.qt.eventDispatcher().awake.disconnect(note_turn)
         return max(later - earlier for earlier, later in pairwise(turns))
+
+    def seconds_until_painted(self, job: str) -> float:
+        """Only the main thread counts, because the workers don't hold it up."""
+        from PySide6.QtCore import QEvent, QObject
+
+        class Watch(QObject):
+            def eventFilter(self, watched, event) -> bool:
+                if event.type() is QEvent.Type.Paint:
+                    painted.append(time.thread_time())
+                return False
+
+        painted, watch = [], Watch()
+        began = time.thread_time()
+        self.main.services.run_command(DIALOGS[job], refs=(self.ref,))
+        while not painted:
+            for dialog in self.dialogs():
+                dialog.installEventFilter(watch)
+            self.qt.processEvents()
+        return painted[0] - began
+
+    def seconds_after_untick(self) -> float:
+        refs = self.several_refs()
+        self.main.services.run_command(DIALOGS["migrate"], refs=refs)
+        self.await_forecast(needs_verdict=True)
+        self.settle()
+        (dialog,) = self.dialogs()
+        earlier = dialog.job.draft.requests
+        began = self.used()
+        dialog.page.form.steering.tick([earlier[len(earlier) // 2].vm], False)
+        self.until(lambda: dialog.job.draft.requests not in ((), earlier))
+        self.await_forecast(needs_verdict=True)
+        return self.used() - began
+
+    def seconds_to_first_length(self) -> float:
+        from hvgui.gui.model.objects import Kind, Ref
+
+        def has_length(dialog) -> bool:
+            planning = dialog.page.planner.planning
+            return planning is not None and (planning.estimate is not None or planning.forecast is not None)
+
+        began = self.used()
+        self.main.services.run_command("cluster.maintenance", refs=(Ref(Kind.CLUSTER),))
+        self.until(lambda: any(map(has_length, self.dialogs())))
+        return self.used() - began
+
+    def measure_opening(self, feature: str) -> float:
+        """Measure a row that opens its own dialog."""
+        self.reset(feature)
+        job = feature.rpartition("-")[0]
+        if feature in SHOWN:
+            return self.seconds_until_painted(job)
+        if feature in PAUSES:
+            return self.longest_stall(job, (self.ref,))
+        if feature == STALL:
+            return self.longest_stall("add-disk", self.several_refs())
+        return self.seconds_after_untick() if feature == UNTICK else self.seconds_to_first_length()
 
     def click_sample(self) -> None:
         from PySide6.QtWidgets import QAbstractButton
@@ -254,6 +320,8 @@ class Window:
     def measure(self, feature: str) -> float:
         from hvgui.gui.model.objects import Kind, Ref
 
+        if feature in (*SHOWN, *PAUSES, STALL, UNTICK, FIRST_LENGTH):
+            return self.measure_opening(feature)
         is_edit = feature in EDITED
         needs_verdict = is_edit or feature.endswith("-verdict")
         feature = feature.removesuffix("-verdict").removesuffix("-edit")
@@ -261,8 +329,6 @@ class Window:
             feature = "settle"
         if feature != "settle":
             self.reset(feature)
-        if feature == STALL:
-            return self.longest_stall()
         job = feature.removesuffix("-busy")
         if is_edit or job == "memory":
             self.open(job)

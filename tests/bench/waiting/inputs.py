@@ -5,8 +5,16 @@ import uuid
 from datetime import UTC, datetime, timedelta
 
 GIB = 2**30
-LABS = {"small": (3, 20), "tight": (8, 300), "large": (32, 3000), "crowded": (32, 3000)}
+LABS = {"small": (3, 20), "tight": (12, 500), "large": (32, 3000), "crowded": (32, 3000)}
+"""The numbers of nodes and VMs."""
 IMPORTED = ("tight", "crowded")
+SAMPLES = {"medium": "medium-business-6", "inherited": "inherited-cluster"}
+FIRST_WORDS = {
+    "capacity-first": rb"(?m)^[^\x1b\r\n]+\r\n",  # Any line but the progress bar.
+    "health-first": rb"(Critical|Warning|Info)(, new)?: ",
+    "maintenance-first": rb"(ends?|stops) at",
+}
+"""What a terminal shows as soon as a command has a first answer."""
 NOW = datetime(2026, 10, 20, 8, 0, tzinfo=UTC)
 
 
@@ -167,15 +175,19 @@ def creation(lab: str, seed: int, target: str) -> list[str]:
 
 def commands(lab: str, seed: int) -> dict[str, list[str]]:
     """`LAB.hvlab` is untouched. `LAB-used.hvlab` has a history of twelve requests and a day."""
-    file, used = f"{lab}.hvlab", f"{lab}-used.hvlab"
-    return {
-        "import-inventory" if lab in IMPORTED else "new": creation(lab, seed, "out.hvlab"),
-        "import-table": ["inventory", f"{lab}.csv", "-o", "out.hvlab", "--force", "--json"],
+    file, used = SAMPLES.get(lab, f"{lab}.hvlab"), f"{lab}-used.hvlab"
+    making = {}
+    if lab not in SAMPLES:
+        making["import-inventory" if lab in IMPORTED else "new"] = creation(lab, seed, "out.hvlab")
+        making["import-table"] = ["inventory", f"{lab}.csv", "-o", "out.hvlab", "--force", "--json"]
+    return making | {
         "health": ["health", file, "--json"],
+        "health-first": ["health", file],
         "capacity": ["capacity", file, "--growth", "15", "--json"],
         "capacity-first": ["capacity", file, "--growth", "15"],
         "what-if": ["whatif", file, "--json"],
         "maintenance": ["maintenance", file, "--json"],
+        "maintenance-first": ["maintenance", file],
         "balance": ["balance", file, "--json"],
         "validate": ["validate", file, "--json"],
         "what-happened": ["incidents", f"{lab}.json" if lab in IMPORTED else used, "--json"],
