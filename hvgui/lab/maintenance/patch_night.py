@@ -53,7 +53,7 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
         if not any(finding.rating.is_trouble for finding in findings):
             # The risks take as long as the night, and can only change the color of one that looks good.
             steps.allow(_STEPS_OF_NIGHT)
-            risks = tuple(restarts.try_failures(steps.take))
+            risks = restarts.try_failures(steps.take)
             findings = worst_first((*findings, *risk_findings(start.cluster, choices, risks)))
     except PlanError, _TooLongError:
         return None
