@@ -17,7 +17,7 @@ from hvgui.cluster.results.maintenance_plan import (
     StepSpan,
     format_minutes,
 )
-from hvgui.cluster.values.calendar import Calendar
+from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.procedures.nodes.maintenance import duration_factor
 from hvgui.engine.state.world import World
@@ -57,8 +57,9 @@ def first_estimate(present: World, pause: Pause, *, choices: MaintenanceChoices)
 
 def estimate_text(night: SimulatedNight, calendar: Calendar) -> str:
     """Return the sentences that tell an estimate."""
-    length = format_minutes(night.seconds)
-    end = calendar.night_time(night.end_ns, night.start_ns)
+    minutes = round(night.seconds / 60)  # Once, so that the length and the end add up.
+    length = format_minutes(60 * minutes)
+    end = calendar.night_time(night.start_ns + minutes * MINUTE_NS, night.start_ns)
     return f"Judging by one node, it takes about {length} and ends at {end}. Whether it works is still being checked."
 
 
