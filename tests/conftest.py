@@ -28,7 +28,12 @@ if hasattr(sys, "set_lazy_imports_filter"):  # Wine has Python 3.14.
 if TYPE_CHECKING:
     from tests.harness.powershell.mock_cluster import MockCluster
 
-pytest_plugins = ["tests.harness.strictness", "tests.harness.selection", "tests.harness.skip_reasons"]
+pytest_plugins = [
+    "tests.harness.strictness",
+    "tests.harness.selection",
+    "tests.harness.crashes",
+    "tests.harness.skip_reasons",
+]
 ORDER = (
     *("cluster", "requests", "engine", "stories", "guide", "bench", "exchange", "test_house.py", "test_strictness.py"),
     *("real_cluster", "gui", "cli", "simulation", "packaging", "lab"),

@@ -42,13 +42,17 @@ SLOW = {
 
 
 def printed_by_pytest(folder: Path, *options: str, **files: str) -> str:
+    return ended_pytest(folder, *options, **files).stdout
+
+
+def ended_pytest(folder: Path, *options: str, **files: str) -> subprocess.CompletedProcess[str]:
     for name, code in ({"test_cases": CASES, "test_scene": SCENE} | files).items():
         (folder / f"{name}.py").write_text(code)
     (folder / "pytest.ini").write_text(f'[pytest]\npythonpath = "{TOP.as_posix()}"', encoding="utf-8")
     variables = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
     variables["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
-    command = [sys.executable, "-m", "pytest", "-p", "tests.harness.selection", "-rp", *options]
-    return subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False).stdout
+    command = [sys.executable, "-m", "pytest", "-p", "tests.harness.selection", "-rpf", *options]
+    return subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False)
 
 
 def passed(printed: str) -> list[str]:
@@ -121,6 +125,23 @@ def test_parts_together_run_each_test_once(tmp_path: Path) -> None:
     assert all(parts)
     whole = QUICK | SLOW | {f"test_of_file_{n}" for n in range(12)}
     assert sorted(name for part in parts for name in part) == sorted(whole)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("part", "code"), [("1/9999", pytest.ExitCode.OK), ("1/1", pytest.ExitCode.NO_TESTS_COLLECTED)]
+)
+def test_only_one_of_several_parts_may_be_empty(tmp_path: Path, part: str, code: int) -> None:
+    assert ended_pytest(tmp_path, "-p", "xdist.plugin", "-n", "1", "-k", "nothing", "--part", part).returncode == code
+
+
+@pytest.mark.slow
+def test_run_goes_on_after_tests_that_end_their_process(tmp_path: Path) -> None:
+    crashing = "import os\ndef test_first(): os._exit(7)\ndef test_between(): ...\ndef test_last(): os._exit(7)"
+    options = ("-p", "xdist.plugin", "-p", "tests.harness.crashes", "-n", "1", "--dist", "loadfile")
+    printed = printed_by_pytest(tmp_path, *options, test_also_crashing=crashing)
+    assert re.findall(r"^FAILED \S*::(\w+)", printed, re.MULTILINE) == ["test_first", "test_last"]
+    assert sorted(passed(printed)) == sorted({*QUICK, "test_between"})
 
 
 def test_part_of_a_file_is_the_same_in_every_run() -> None:

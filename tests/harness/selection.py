@@ -64,6 +64,12 @@ def pytest_configure(config: pytest.Config) -> None:
         config.option.markexpr = ONLY_QUICK
 
 
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Let one of several parts be empty. That's no mistake of whoever has asked for it."""
+    if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.config.stash[_PART].count > 1:
+        session.exitstatus = pytest.ExitCode.OK
+
+
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Say what the run has left out, and how to learn more about a failure."""
     if config.option.assertmode == "plain" and terminalreporter.stats.get("failed"):

@@ -10,9 +10,11 @@ import pytest
 
 TOP = Path(__file__).resolve().parents[2]
 TEST_COMMAND = """
-import os, sys
+import os, signal, sys
 
 is_odd = "CI" not in os.environ
+if os.environ["FAILING"] == "by Ctrl+C":
+    os.killpg(0, signal.SIGINT)
 print("asked:", *sys.argv[1:], "|", os.environ["TZ"] if is_odd else "", os.environ["PYTEST_ADDOPTS"].split()[-1])
 if ("odd" if is_odd else "all") in os.environ["FAILING"].split():
     print("FAILED tests/test_odd.py::test_dotless_i" if is_odd else "FAILED: mypy\\nERROR tests/test_b.py::test_leak")
@@ -32,8 +34,9 @@ def ci_run(folder: Path, *arguments: str, failing: str = "") -> subprocess.Compl
     shutil.copy(TOP / ".ci" / "run", checkout / ".ci")
     programs = f"{Path(sys.executable).parent}{os.pathsep}{os.defpath}"
     variables = {"HOME": str(folder), "PATH": programs, "FAILING": failing}
-    command = [checkout / ".ci" / "run", *arguments]
-    return subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+    # Like a terminal, it has its own group of processes, and doesn't ignore Ctrl+C even if this run does.
+    command = ["env", "--default-signal=INT", checkout / ".ci" / "run", *arguments]
+    return subprocess.run(command, env=variables, capture_output=True, text=True, check=False, process_group=0)
 
 
 @pytest.mark.slow
@@ -45,6 +48,7 @@ def test_all_tests_run_and_the_odd_locale_only_repeats_the_bare_command(
     everything, odd = (line for line in ended.stdout.splitlines() if line.startswith("asked:"))
     assert everything.startswith(f"asked: test --all --part {part} |")
     assert odd == f"asked: test | Pacific/Kiritimati {part}"
+    assert list(tmp_path.glob(".cache/*")) == []
     assert ended.returncode == 0
 
 
@@ -65,6 +69,11 @@ def test_run_goes_on_after_a_failure_and_ends_with_a_list_of_all(tmp_path: Path)
 @pytest.mark.parametrize("failing", ["all", "odd"])
 def test_failure_of_either_stage_fails_the_run(tmp_path: Path, failing: str) -> None:
     assert ci_run(tmp_path, failing=failing).returncode == 1
+
+
+@pytest.mark.slow
+def test_ctrl_c_ends_the_whole_run(tmp_path: Path) -> None:
+    assert ci_run(tmp_path, failing="by Ctrl+C").returncode == 130
 
 
 @pytest.mark.parametrize("arguments", ["--part", "--part 9/8", "--part 0/8", "--part 1/8 -x", "tests/cli"])
