@@ -14,11 +14,11 @@ from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.messages.frames import FollowingStatus
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox
-from hvgui.real_cluster.following.alerts import Alerts, named
-from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.alerts.outbox import AlertOutbox
+from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.session_alerts import Alerts, named
+from hvgui.real_cluster.alerts.told_causes import ToldCauses
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.following.told_causes import ToldCauses
 
 
 class Alerting:

@@ -19,8 +19,8 @@ from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.recording.locks import writer_lock
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.lab.messages.frames import FollowingStatus
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox
-from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.alerts.outbox import AlertOutbox
+from hvgui.real_cluster.alerts.presence import Presence
 from hvgui.real_cluster.practice.practice import PracticeSource
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 

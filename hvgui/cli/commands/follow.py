@@ -32,8 +32,8 @@ lazy from hvgui.cli.files import check_output
 lazy from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
 lazy from hvgui.exchange.inventory.collector import checked_name
 lazy from hvgui.exchange.inventory.format.powershell_json import InventoryError
+lazy from hvgui.real_cluster.alerts.presence import Presence
 lazy from hvgui.real_cluster.following.console_output import event_lines, first_lines, reading_for_programs
-lazy from hvgui.real_cluster.following.presence import Presence
 lazy from hvgui.real_cluster.following.session import FollowedSession
 lazy from hvgui.real_cluster.powershell.source import PowerShellSource
 lazy from hvgui.real_cluster.practice.practice import PracticeSource

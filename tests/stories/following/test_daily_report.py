@@ -11,7 +11,7 @@ from hvgui.exchange.delivery.mail_account import Encryption
 from hvgui.exchange.delivery.recipients import recipients_of
 from hvgui.gui.shell.following.daily_report_dialog import DailyReportDialog, addresses_path
 from hvgui.gui.shell.following.mail_form import MailForm
-from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.alerts.presence import Presence
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from tests.harness.powershell.checker import literals
 from tests.harness.real_cluster.followed_window import FollowedWindow

@@ -36,7 +36,7 @@ from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.lab.running.session import Session
-from hvgui.real_cluster.following.alert_watch import AlertWatch
+from hvgui.real_cluster.alerts.watch import AlertWatch
 from hvgui.real_cluster.powershell.connection_troubles import refusal_of
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster

@@ -5,7 +5,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.delivery.addresses import save_addresses
 from hvgui.gui.shell.following.sent_alerts import SentAlerts, addresses_path, remember_sending
-from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.alerts.presence import Presence
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from tests.harness.real_cluster.own_servers import MailServer
 from tests.stories.following.test_patch_night import Follow, Night

@@ -16,7 +16,7 @@ from hvgui.gui.model.terms import clock_seconds, time_of_day
 from hvgui.gui.shell.following.sent_alerts import SentAlerts
 from hvgui.gui.style.icons import program_icon
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.following.alert_watch import Alert, Alerted, AlertTopic, AlertWatch
+from hvgui.real_cluster.alerts.watch import Alert, Alerted, AlertTopic, AlertWatch
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.night.users_turn import UsersTurns
 from hvgui.requests.health.report import HealthReport

@@ -9,10 +9,10 @@ from PySide6.QtCore import QObject
 
 from hvgui.exchange.delivery.message import Message
 from hvgui.gui.style.settings import remember, remembered_flag
-from hvgui.real_cluster.following.alerts import dated_time, name_in_subjects, named
-from hvgui.real_cluster.following.presence import Presence
+from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.session_alerts import dated_time, name_in_subjects, named
+from hvgui.real_cluster.alerts.window_outbox import WindowOutbox
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.following.window_outbox import WindowOutbox
 
 
 def addresses_path(recording: Path) -> Path:

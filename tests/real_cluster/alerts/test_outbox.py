@@ -12,9 +12,9 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.backlog import Addressee, BadLine
 from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.delivery.recipients import recipients_in
-from hvgui.real_cluster.following import alert_outbox
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox, pause_seconds
-from hvgui.real_cluster.following.told_causes import ToldCauses
+from hvgui.real_cluster.alerts import outbox as alert_outbox
+from hvgui.real_cluster.alerts.outbox import AlertOutbox, pause_seconds
+from hvgui.real_cluster.alerts.told_causes import ToldCauses
 from tests.harness.real_cluster.own_servers import HOST, MailServer, WebServer
 from tests.harness.real_cluster.played_recipient import PlayedRecipient
 

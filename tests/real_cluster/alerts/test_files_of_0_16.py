@@ -15,7 +15,7 @@ from hvgui.lab.attention.told import OF_ALERTS, ToldIncident
 from hvgui.lab.daily.morning import morning_of
 from hvgui.lab.daily.news import telling_of
 from hvgui.lab.daily.told import TERMINAL, error_event, load_readers, reported_path
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+from hvgui.real_cluster.alerts.outbox import AlertOutbox
 from hvgui.real_cluster.practice.played_restarts import PlayedRestarts
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.night.night_guidance import guidance_of

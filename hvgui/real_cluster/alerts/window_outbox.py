@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hvgui.exchange.delivery.addresses import AddressError
 from hvgui.exchange.delivery.message import Message
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox
+from hvgui.real_cluster.alerts.outbox import AlertOutbox
 lazy from hvgui.exchange.delivery.recipients import recipients_of
 
 

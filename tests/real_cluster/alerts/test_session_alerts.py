@@ -11,8 +11,8 @@ from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.delivery.recipients import Recipient
 from hvgui.lab.daily.risks import LabRisks
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox
-from hvgui.real_cluster.following.alerts import Alerts
+from hvgui.real_cluster.alerts.outbox import AlertOutbox
+from hvgui.real_cluster.alerts.session_alerts import Alerts
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

@@ -20,8 +20,8 @@ from hvgui.exchange.delivery.backlog import (
 )
 from hvgui.exchange.delivery.message import Message
 from hvgui.lab.daily.told import load_kept, save_kept
-from hvgui.real_cluster.following.alert_watch import Alerted
-from hvgui.real_cluster.following.alerted_in_0_16 import EarlierAlerted
+from hvgui.real_cluster.alerts.alerted_in_0_16 import EarlierAlerted
+from hvgui.real_cluster.alerts.watch import Alerted
 
 _LOOK_SECONDS = 60.0
 """How often a recipient without alerts looks whether it has to hear of another one's failure."""

@@ -15,8 +15,8 @@ from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.health.check import first_look
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import FollowingStatus
-from hvgui.real_cluster.following.alert_outbox import AlertOutbox
-from hvgui.real_cluster.following.alert_watch import Alert, AlertWatch
+from hvgui.real_cluster.alerts.outbox import AlertOutbox
+from hvgui.real_cluster.alerts.watch import Alert, AlertWatch
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.requests.health.report import HealthReport
