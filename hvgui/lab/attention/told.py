@@ -50,6 +50,8 @@ class ToldIncident(msgspec.Struct, frozen=True):
     """Whether one node has failed together with its own VMs. A poll can show those VMs before the node."""
     are_nodes_back: bool = False
     """A VM that stays down keeps an incident open. The next failure of its node is another one all the same."""
+    still_down: tuple[str, ...] | None = None
+    """The VMs that the last alert on its outcome has called down. None: there was no such alert."""
 
     @classmethod
     def of(cls, incident: IncidentAccount, in_ms: Callable[[int], int], now_ns: int) -> Self:

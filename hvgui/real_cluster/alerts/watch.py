@@ -4,7 +4,7 @@
 """
 
 import enum
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -33,6 +33,7 @@ from hvgui.lab.attention.by_object import joined_sentence, look_of
 from hvgui.lab.attention.news import Ending, News, Present, news_for
 from hvgui.lab.attention.told import MINUTE_MS, OF_ALERTS, Told, ToldIncident, last_failure_ns
 from hvgui.lab.messages.frames import FollowingStatus
+from hvgui.real_cluster.alerts.outcomes import Outage, is_outcome_due, outcome_message, vms_still_down
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
 LOST_NS = 2 * MINUTE_NS
@@ -58,6 +59,7 @@ class AlertTopic(enum.Enum):
     CONNECTION = enum.auto()
     ALARM = enum.auto()
     OUTAGES = enum.auto()
+    OUTCOME = enum.auto()
     NODES_BACK = enum.auto()
     VMS_BACK = enum.auto()
     FINDINGS = enum.auto()
@@ -93,6 +95,10 @@ class AlertWatch:
         self._down: frozenset[str] | None = None
         """The names of the nodes that are out of reach and of the VMs that have failed. None: before the first poll."""
         self._went_down_ns: dict[str, int] = {}
+        self._nodes: Collection[Node] = ()
+        self._vms: Collection[VirtualMachine] = ()
+        self._looked_at: Cluster | None = None
+        """The cluster of the last look at Health."""
         self._waiting: _Checked | None = None
         """The last look at Health, until it's clear whether an outage explains its findings."""
         self.needs_look = False
@@ -106,11 +112,14 @@ class AlertWatch:
             return
         findings = [found for found in report.findings if not OF_ALERTS.least_severity.is_worse_than(found.severity)]
         self._waiting = _Checked(cluster, findings, _down_among(cluster.nodes.values(), cluster.vms.values()))
+        self._looked_at = cluster
 
     def note_poll(
         self, nodes: Collection[Node], vms: Collection[VirtualMachine], status: FollowingStatus, now_ns: int
     ) -> None:
         """Take the state of the nodes and VMs, which the cluster has just reported."""
+        self._nodes = tuple(nodes)
+        self._vms = tuple(vms)
         down = _down_among(nodes, vms)
         if self._down is not None:
             went_down_ns = self._went_down_ns | dict.fromkeys(down - self._down, now_ns)
@@ -151,6 +160,8 @@ class AlertWatch:
         if self._waiting is not None and (news.ended_incidents or self._waiting.down - down):
             self._waiting = None  # Only the next look tells what is left of its findings.
             self.needs_look = True
+        if status.is_connected and status.what_happened is not None and self._down is not None:
+            alerts += self._of_outcomes(outages, now_ms)
         if status.is_connected:
             alerts += self._of_health(status, outages.values(), now_ns)
         return alerts
@@ -221,6 +232,24 @@ class AlertWatch:
         subject = incident_title(outages[0]) if len(outages) == 1 else f"{len(outages):,} outages"
         lines = tuple(incident_sentence(outage, self._moment) for outage in outages)
         return Alert(AlertTopic.OUTAGES, Message(subject, lines, Rating.BAD), tuple(outage.key for outage in outages))
+
+    def _of_outcomes(self, accounts: Mapping[str, IncidentAccount], now_ms: int) -> list[Alert]:
+        incidents = list(self.alerted.told.incidents)
+        alerts = []
+        for row, told in enumerate(incidents):
+            if told.is_over:
+                continue
+            account = accounts.get(told.key)
+            outage = Outage(told, account, [node for node in told.nodes if node in (self._down or ())])
+            down = vms_still_down(outage, self._nodes, self._vms)
+            if is_outcome_due(outage, down, now_ms):
+                incidents[row] = replace(told, still_down=down)
+                summary = f"{told.title} earlier." if account is None else incident_sentence(account, self._moment)
+                message = outcome_message(outage, down, summary, self._looked_at)
+                alerts.append(Alert(AlertTopic.OUTCOME, message, (told.key,)))
+        if alerts:
+            self.alerted = replace(self.alerted, told=replace(self.alerted.told, incidents=tuple(incidents)))
+        return alerts
 
     def _of_end(self, told: ToldIncident, account: IncidentAccount | None, now_ns: int) -> Alert:
         topic = AlertTopic.VMS_BACK

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 from msgspec.structs import replace
@@ -15,6 +16,7 @@ from hvgui.real_cluster.alerts.outbox import AlertOutbox
 from hvgui.real_cluster.alerts.session_alerts import Alerts
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
@@ -73,12 +75,13 @@ def following(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Follo
         made.session.close()
 
 
-def test_node_with_200_vms_is_one_alert_and_one_for_its_end(following: Following) -> None:
+def test_node_with_200_vms_has_one_alert_one_outcome_and_one_end(following: Following) -> None:
     record = Lab.new(nodes=3, vms=200, memory="2 TB").world.cluster.record()
     following.begin(replace(record, vms=tuple(replace(vm, owner=0) for vm in record.vms)))
     assert following.told_in(30) == []
     following.simulated.apply(CrashNode(0))
-    (subject,) = following.told_in(600, every=30)
+    subject, outcome = following.told_in(600, every=30)
+    assert outcome == "All 200 VMs run again"
     assert record.nodes[0].name in subject
     assert "200 VMs" in following.web.posts[0]["message"]
     following.simulated.apply(PowerOnNode(0))
@@ -93,16 +96,31 @@ def test_restart_repeats_nothing_and_still_tells_the_end(following: Following, i
     following.told_in(30)
     following.simulated.apply(CrashNode(0))
     assert len(following.told_in(45)) == 1
-    for _ in range(2):
+    for told in (["All 2 VMs run again"], []):
         following.restart()
-        assert following.told_in(300) == []
+        assert following.told_in(420, every=30) == told
     following.simulated.apply(PowerOnNode(0))
     assert following.told_in(600) == ["HV01 is back"]
     following.restart()
     assert following.told_in(180) == []
     following.simulated.apply(CrashNode(0))
-    assert len(following.told_in(300)) == 1, "The next failure of that node is news."
+    assert len(following.told_in(120)) == 1, "The next failure of that node is news."
     assert following.troubles == []
+
+
+def test_vm_that_stays_down_is_told_once_with_the_reason_and_so_is_its_restart(following: Following) -> None:
+    record = few_vms()
+    bound = replace(record.vms[0], possible_owners=(record.vms[0].owner,))
+    following.begin(replace(record, vms=(bound, *record.vms[1:])))
+    following.told_in(30)
+    following.simulated.apply(CrashNode(bound.owner))
+    assert len(following.told_in(540, every=60)) == 1
+    assert following.told_in(120, every=60) == [f"{bound.name} is still down"]
+    assert "possible owner" in following.web.posts[-1]["message"]
+    following.restart()
+    assert following.told_in(180, every=60) == []
+    following.simulated.apply(SetOwners(bound.id, (), None))
+    assert following.told_in(300, every=60) == ["All 2 VMs run again"]
 
 
 def test_connection_is_lost_after_two_minutes(following: Following) -> None:
@@ -199,7 +217,7 @@ def test_second_node_ends_the_quiet_of_maintenance(following: Following) -> None
     following.told_in(30)
     drain_and_shut_down(following)
     following.simulated.apply(CrashNode(2))
-    assert following.told_in(420, every=30) == ["HV03 dropped out of the cluster", "HV01 is down"]
+    assert following.told_in(420, every=30) == ["HV03 dropped out of the cluster", "HV01 is down", ANY]
 
 
 def test_volume_that_fills_during_an_outage_is_told(following: Following) -> None:
@@ -207,4 +225,4 @@ def test_volume_that_fills_during_an_outage_is_told(following: Following) -> Non
     following.told_in(30)
     following.simulated.apply(CrashNode(2))
     following.fill(0.99)
-    assert following.told_in(420, every=30) == ["HV03 dropped out of the cluster", "Volume1 is 99 % full"]
+    assert following.told_in(420, every=30) == ["HV03 dropped out of the cluster", "Volume1 is 99 % full", ANY]

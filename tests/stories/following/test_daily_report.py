@@ -143,5 +143,5 @@ def test_desktop_hears_of_a_lost_connection_and_of_each_end(follow: Follow, monk
     followed.read(140, every=20)
     followed.simulated.reconnect()
     followed.read(5)
-    subjects = ["HV01 is back", "The connection is lost", "The connection is back"]
+    subjects = ["All 2 VMs run again", "HV01 is back", "The connection is lost", "The connection is back"]
     assert titles == [f"PRACTICE: {subject}" for subject in subjects]
