@@ -4,7 +4,7 @@ Nothing is compared here. A recording has each difference between two readings a
 """
 
 import enum
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
@@ -16,6 +16,8 @@ from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, S
 from hvgui.lab.incidents.from_readings.account import listed_changes
 
 _MAX_NAMED = 3
+_MAX_LISTED = 12
+_MAX_SETTINGS = 10
 _READ_AFTER_MS = 10 * 60_000
 """A step's result is read when it ends. A change that shows this much later is somebody else's."""
 _CREATING_KINDS = (RealStepKind.NEW_VM, RealStepKind.IMPORT, RealStepKind.COPY)
@@ -42,6 +44,7 @@ _KINDS_OF_FACTS = {
     "start delay": (RealStepKind.START_ACTION,),
     "clustered": (RealStepKind.CONFIGURE_ROLE, RealStepKind.DELETE_VM),
     "priority": (RealStepKind.PRIORITY,),
+    "boot order": (RealStepKind.BOOT_ORDER,),
 }
 """The steps that are meant to change a fact of a VM."""
 _KINDS_OF_ANY_FACT = (*_CREATING_KINDS, RealStepKind.REVERT, RealStepKind.APPLY_CHECKPOINT)
@@ -119,13 +122,16 @@ def shortened(changes: Sequence[RecordedChange]) -> list[tuple[ChangeTopic, str]
         lines.append((ChangeTopic.DELETED_VM, f"{replaced_text(replaced, len(replaced))}, as by a restore."))
     if new := names[ChangeTopic.NEW_VM]:
         verb = plural(len(new), "is", "are")
-        lines.append((ChangeTopic.NEW_VM, f"{_named_or_counted(new, 'VM')} {verb} new."))
+        lines.append((ChangeTopic.NEW_VM, f"{list_names(new, _MAX_LISTED)} {verb} new."))
     if patched := sorted(set(names[ChangeTopic.PATCHED_NODE])):
         verb = plural(len(patched), "was", "were")
-        lines.append((ChangeTopic.PATCHED_NODE, f"{_named_or_counted(patched, 'node')} {verb} patched."))
-    if owners := Counter(name or "the cluster" for name in names[ChangeTopic.SETTING]):
-        settings = count_of(owners.total(), "setting")
-        lines.append((ChangeTopic.SETTING, f"{settings} of {list_names(list(owners), _MAX_NAMED)} changed."))
+        lines.append((ChangeTopic.PATCHED_NODE, f"{list_names(patched, _MAX_LISTED)} {verb} patched."))
+    settings = [change for change in changes if change.topic is ChangeTopic.SETTING]
+    lines += ((ChangeTopic.SETTING, change.sentence) for change in settings[:_MAX_SETTINGS])
+    if further := settings[_MAX_SETTINGS:]:
+        owners = list(dict.fromkeys(change.name or "the cluster" for change in further))
+        sentence = f"{count_of(len(further), 'more setting')} of {list_names(owners, _MAX_LISTED)} changed."
+        lines.append((ChangeTopic.SETTING, sentence))
     return lines
 
 
@@ -140,10 +146,6 @@ def replaced_text(names: Sequence[str], most_named: int = _MAX_NAMED) -> str:
     """Return `SQL01 was replaced by a VM of the same name`."""
     rest = plural(len(names), "was replaced by a VM of the same name", "were replaced by VMs of the same names")
     return f"{list_names(names, most_named)} {rest}"
-
-
-def _named_or_counted(names: Sequence[str], noun: str) -> str:
-    return list_names(names, _MAX_NAMED) if len(names) <= _MAX_NAMED else count_of(len(names), noun)
 
 
 def _without_returns(seen: Sequence[SeenChange]) -> Iterator[SeenChange]:

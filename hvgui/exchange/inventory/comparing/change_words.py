@@ -11,7 +11,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Health
-from hvgui.cluster.records.vm_settings import CheckpointType, MoveType, StartAction, StopAction
+from hvgui.cluster.records.vm_settings import CheckpointType, MoveType, StartAction, StartDevice, StopAction
 from hvgui.cluster.records.vms import Failback, Priority, VmState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.names import count_of, list_names
@@ -139,6 +139,7 @@ _HAS_PHRASES: dict[str, Callable[[Any], str]] = {
     "numa nodes": lambda count: count_of(count, "NUMA node"),
     "dvd drives": lambda count: count_of(count, "DVD drive"),
     "scsi controllers": lambda count: count_of(count, "SCSI controller"),
+    "boot order": lambda devices: f"the boot order '{', '.join(label(StartDevice(device)) for device in devices)}'",
     "guest system": lambda system: f"the guest system {system}",
     "size": lambda size: f"a size of {format_bytes(size)}",
     "resiliency": lambda kind: f"the resiliency {kind}",

@@ -50,6 +50,7 @@ _FIELDS_OF_FACTS = {
     "dvd drives": "dvd_slots",
     "nesting": "allows_nesting",
     "automatic checkpoints": "automatic_checkpoints",
+    "boot order": "start_order",
     "guest system": "guest.system",
     "processor weight": "scheduling.weight",
     "processor reserve": "reserve_percent",

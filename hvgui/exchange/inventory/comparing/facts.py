@@ -14,7 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_readings import ClusterFacts, Fact, ObjectFacts
-from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.snapshots import CheckpointPurpose, shown
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, LunUse, Volume
 from hvgui.cluster.records.storage_pool import Drive
@@ -24,6 +24,7 @@ from hvgui.cluster.rules.knowledge.sources import Subject, inputs_of, origin_of
 from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage.pool_health import health
+from hvgui.cluster.rules.vms.boot_order import boot_order_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.setting_facts import (
     CLUSTER_SETTINGS,
@@ -326,6 +327,12 @@ def _rule_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
         yield _named("affinity rule", rule.name, {"members": members, "enabled": int(rule.enabled)})
 
 
+def _kept_checkpoint_names(vm: VirtualMachine) -> Iterator[str]:
+    """Those of backups and of Hyper-V Replica come and go by themselves. Health finds one that was left behind."""
+    passing = (CheckpointPurpose.BACKUP, CheckpointPurpose.RECOVERY_POINT)
+    return (checkpoint.name for checkpoint in shown(vm.snapshots) if checkpoint.purpose not in passing)
+
+
 def _read_hardware(vm: VirtualMachine) -> dict[str, Fact]:
     facts: dict[str, Fact] = {}
     if vm.dvd_slots is not None:
@@ -336,6 +343,8 @@ def _read_hardware(vm: VirtualMachine) -> dict[str, Fact]:
         facts["nesting"] = int(vm.allows_nesting)
     if vm.automatic_checkpoints is not None:
         facts["automatic checkpoints"] = int(vm.automatic_checkpoints)
+    if vm.reported.is_boot_order_read:
+        facts["boot order"] = tuple(device.value for device in boot_order_of(vm))
     if not vm.guest.is_system_assumed:
         facts["guest system"] = vm.guest.system
     return facts
@@ -365,7 +374,7 @@ def _vm_facts(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
         "adapters": len(vm.adapters),
         "switches": tuple(sorted(switches)),
         "iso": vm.dvd.path if vm.dvd else "",
-        "checkpoints": tuple(sorted(checkpoint.name for checkpoint in shown(vm.snapshots))),
+        "checkpoints": tuple(sorted(_kept_checkpoint_names(vm))),
         "compatibility": int(vm.processor_compatibility),
         "devices": len(vm.devices),
         **vm_settings(vm),

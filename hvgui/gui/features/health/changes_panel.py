@@ -149,7 +149,7 @@ class ChangesPanel(Panel):
             return Brief(tr("That moment is yet to come"), outcome=tr("Enter an earlier one."))
         recorded_ns = self.session.following.recorded_from_ns or 0
         since = self.moment_text(max(self._since_ns, recorded_ns))
-        sentences = [sentence for _, sentence in shortened(changes)]
+        sentences = [sentence for topic, sentence in shortened(changes) if topic is not ChangeTopic.SETTING]
         if len(" ".join(sentences)) > _MAX_OUTCOME_CHARACTERS:
             sentences = []
         if self._since_ns < recorded_ns:
