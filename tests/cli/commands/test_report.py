@@ -351,3 +351,7 @@ def test_first_line_keeps_the_time_left_when_the_trend_has_caught_up(mornings: M
         fill(mornings, "Volume2", share)
         answer = mornings.report()["answer"]
     assert answer == "PRACTICE: Volume2 will be full in 14 hours"
+    mornings.next_morning()
+    fill(mornings, "Volume2", 0.8)
+    report = mornings.report()
+    assert "has grown" not in str(report["new"] + report["remaining"]), "It was cleaned up since."

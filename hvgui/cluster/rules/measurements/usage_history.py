@@ -21,6 +21,7 @@ _GAP_DAYS = 3
 _STALE_DAYS = 30
 """A history that readings can't continue is ignored if it ended this long before the last one."""
 _CLEANUP_SHARE = 0.25
+_NOISE_SHARE = 0.01
 _LEAST_SCALE = 0.9
 """A history isn't scaled down further: then some VMs were turned off, and the step in the chart is real."""
 
@@ -196,10 +197,23 @@ def volume_history(readings: Readings, volumes: Collection[str]) -> UsageHistory
 
     if len(histories) < len(volumes) and (read := _use_from_readings(readings, used_bytes)).trend is not None:
         return read
+    if readings.watched is not None and readings.own is not None:
+        total = _with_present(total, readings.own, with_history)
     history = _history_or_readings(
         _continued(total, readings, used_bytes_with_history), lambda: _use_from_readings(readings, used_bytes)
     )
     return history if readings.watched is None else _since_cleanup(history)
+
+
+def _with_present(by_day: dict[date, float], reading: Reading, volumes: Collection[str]) -> dict[date, float]:
+    """Return the days with a reading that shows less in use, because a day's average only shows a cleanup later."""
+    sizes = [size.used_bytes for size in reading.volumes if _is_named(size.name, volumes)]
+    if not by_day or reading.date is None or len(sizes) < len(volumes):
+        return by_day
+    last = max(by_day)
+    if sum(sizes) >= (1 - _NOISE_SHARE) * by_day[last]:
+        return by_day
+    return by_day | {max(last, reading.date.date()): float(sum(sizes))}
 
 
 def _since_cleanup(history: UsageHistory) -> UsageHistory:
