@@ -68,9 +68,9 @@ def add_report_arguments(parser: argparse.ArgumentParser) -> None:
 
             JSON keys:
               cluster, answer, rating (good, unknown, warning or bad), has_news, read, since, why_unread, undelivered
-              new[], gone[], remaining[] (these three are findings), incidents[], changes[], volumes[], patch_night
-                (null unless one is in progress, or has ended since the last report), node_failure (null for a
-                standalone host, or if the cluster couldn't be read): text, detail, rating, is_new, key, days_left
+              new[], gone[], remaining[] (these three are findings), incidents[], changes[], backups[], volumes[],
+                patch_night (null unless one is in progress, or has ended since the last report), node_failure (null for
+                a standalone host, or if the cluster couldn't be read): text, detail, rating, is_new, key, days_left
 
             """
         )

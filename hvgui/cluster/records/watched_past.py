@@ -4,6 +4,7 @@ import msgspec
 
 VM_OFF = "vm-off"
 """The kind of the finding that a VM should run, and doesn't."""
+STOP_GRACE_MS = 3_600_000
 
 
 class OpenStop(msgspec.Struct, frozen=True, gc=False):
@@ -17,12 +18,16 @@ class OpenStop(msgspec.Struct, frozen=True, gc=False):
     seen_ms: int = 0
     """When a poll first showed it. That tells it from a later stop, whatever logs are read afterward."""
 
+    def is_overdue(self, now_ms: int) -> bool:
+        """Return whether the stop has lasted an hour longer than usual."""
+        return now_ms - self.began_ms >= self.usual_ms + STOP_GRACE_MS
+
 
 class BackupRhythm(msgspec.Struct, frozen=True, gc=False):
     """How often a VM is backed up."""
 
     longest_gap_seconds: int
-    """The longest gap that is usual, such as that of a weekend."""
+    """From its last backup to the deadline of the next one. If deadlines have passed, to the latest of those."""
     common_gap_seconds: int
 
 
@@ -52,4 +57,4 @@ class WatchedPast(msgspec.Struct, frozen=True, omit_defaults=True):
     stops: dict[str, OpenStop] = {}
     backups: dict[str, BackupRhythm] = {}
     rises: dict[str, SpaceRise] = {}
-    """By the name of the volume, or the root of a host's drive, in lower case."""
+    """By the name of the volume, or the root of a host's drive, in lower case. A pace of 0 was measured too."""

@@ -29,18 +29,29 @@ class DiskFile(NamedTuple):
     is_of_checkpoint: bool = False
 
 
+class VmBackup(NamedTuple):
+    """What a reading says of a VM's backups."""
+
+    name: str
+    time_ms: int | None
+    """When the last one ended. None: Hyper-V knows of none, or wasn't asked."""
+    is_running: bool = False
+
+
 class InventoryDigest(NamedTuple):
     """The little of a full reading that its followers compare. Names, IDs and paths are in lower case."""
 
     time_ms: int
-    backups_ms: dict[str, int]
-    """When each VM was last backed up, if Hyper-V knows."""
+    backups: dict[str, VmBackup]
     used_bytes: dict[str, int]
     """By each volume's name, or each root of a single host's drives. The checkpoints of backups are left out."""
     files: dict[str, DiskFile]
     """By their paths, again without those of backups."""
-    backed_up_vms: frozenset[str] = frozenset()
-    """The VMs that a backup is working on, so that their files are missing."""
+
+    @property
+    def backed_up_vms(self) -> set[str]:
+        """Return the VMs that a backup is working on, so that their files are missing."""
+        return {vm for vm, backup in self.backups.items() if backup.is_running}
 
 
 def digest_of(full: FullReading) -> InventoryDigest:
@@ -49,16 +60,12 @@ def digest_of(full: FullReading) -> InventoryDigest:
     collected = root.moment("collected")
     places, used_bytes = _places_of(root)
     folders = sorted(places, key=len, reverse=True)
-    backups_ms = {}
+    backups = {}
     files = {}
-    backed_up_vms = set()
     for entry in root.objects("vms"):
         vm = entry.text("Id").strip("{}").lower()
-        backup = entry.moment("LastSuccessfulBackupTime")
-        if backup is not None and backup.year in _PLAUSIBLE_YEARS:
-            backups_ms[vm] = round(1000 * backup.timestamp())
-        if _runs_on_backup_checkpoint(entry, collected):
-            backed_up_vms.add(vm)
+        name = entry.text("Name", "VMName").casefold()
+        backups[vm] = VmBackup(name, _backup_ms(entry), _runs_on_backup_checkpoint(entry, collected))
         for drive in entry.objects("HardDrives"):
             path = drive.text("Path", longest=_LONGEST_PATH).lower()
             place = next((places[folder] for folder in folders if path.startswith(folder)), None)
@@ -66,11 +73,18 @@ def digest_of(full: FullReading) -> InventoryDigest:
             if place is None or file_bytes is None:
                 continue
             is_of_checkpoint = path.endswith((".avhdx", ".avhd"))
-            if is_of_checkpoint and vm in backed_up_vms:
+            if is_of_checkpoint and backups[vm].is_running:
                 used_bytes[place] -= file_bytes
             else:
                 files[path] = DiskFile(vm, place, file_bytes, drive.size("Size") or file_bytes, is_of_checkpoint)
-    return InventoryDigest(full.time_ms, backups_ms, used_bytes, files, frozenset(backed_up_vms))
+    return InventoryDigest(full.time_ms, backups, used_bytes, files)
+
+
+def _backup_ms(entry: PsObject) -> int | None:
+    backup = entry.moment("LastSuccessfulBackupTime")
+    if backup is None or backup.year not in _PLAUSIBLE_YEARS:
+        return None
+    return round(1000 * backup.timestamp())
 
 
 def _places_of(root: PsObject) -> tuple[dict[str, str], dict[str, int]]:

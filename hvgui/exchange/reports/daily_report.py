@@ -67,6 +67,7 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
     incidents: tuple[ReportLine, ...] = ()
     patch_night: ReportLine | None = None
     changes: tuple[ReportLine, ...] = ()
+    backups: tuple[ReportLine, ...] = ()
     node_failure: ReportLine | None = None
     volumes: tuple[ReportLine, ...] = ()
     """The one that runs out first comes first."""
@@ -80,7 +81,11 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
         cut = partial(_first, keeps_all_news=keeps_all_news)
         node_failure = [self.node_failure] if self.node_failure else []
         is_quiet = len(self.incidents) == 1 and self.incidents[0].rating is Rating.GOOD
-        all_right = [*(self.incidents if is_quiet else ()), *_good(node_failure), *self._healthy_volumes()]
+        all_right = [
+            *(self.incidents if is_quiet else ()),
+            *_good((*self.backups, *node_failure)),
+            *self._healthy_volumes(),
+        ]
         sections = (
             Section("New", cut(self.new, "See hvgui health.")),
             Section("Who was down", [] if is_quiet else cut(self.incidents, "See hvgui incidents.")),
@@ -88,6 +93,7 @@ class DailyReport(msgspec.Struct, frozen=True, kw_only=True):
             Section("Still open" if self.new or self.gone else "Open", cut(self.remaining, "See hvgui health.")),
             Section("Gone", cut(self.gone, "")),
             Section("Changed", self.changes),
+            Section("Backups", _not_good(self.backups)),
             Section("If a node fails", _not_good(node_failure)),
             Section("Volumes", cut(_not_good(self.volumes), "")),
             Section("All right", all_right),
@@ -147,7 +153,7 @@ def daily_html(report: DailyReport) -> str:
 
 def for_programs(report: DailyReport) -> dict[str, object]:
     """Return the keys that `hvgui report --help` lists."""
-    lists = ("new", "gone", "incidents", "changes", "volumes", "remaining")
+    lists = ("new", "gone", "incidents", "changes", "backups", "volumes", "remaining")
     return {
         "cluster": report.cluster,
         "answer": report.answer,

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterable
+from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
@@ -20,6 +21,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.node_drives import drive_of
+from hvgui.cluster.rules.vms.backups import is_backup_overdue, last_backup
 from hvgui.cluster.rules.vms.dynamic_memory import (
     SHORTAGE_RATING,
     MemoryStatus,
@@ -28,6 +30,7 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     pressure,
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.names import name_key
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
@@ -200,6 +203,14 @@ def _start_action(view: ClusterView, vm: VirtualMachine) -> str:
     if not source_of(view.cluster, OptionalSetting.START_ACTION, vm).is_known:
         return tr("Not read")
     return label(vm.automatic.start).capitalize()
+
+
+def _last_backup(view: ClusterView, vm: VirtualMachine) -> datetime | None:
+    return last_backup(view.cluster, vm)
+
+
+def _backup_tint(view: ClusterView, vm: VirtualMachine) -> Tone | None:
+    return Rating.WARNING if is_backup_overdue(view.cluster, vm) else None
 
 
 def _assigned_bytes(view: ClusterView, vm: VirtualMachine) -> float | None:
@@ -459,6 +470,17 @@ VM_TABLE = TableKind(
             order=lambda text: float(text or 0),
             shown=False,
             explanation="Nodes start only the versions that their release supports.",
+        ),
+        Column(
+            "backup",
+            "Last backup",
+            _last_backup,
+            18,
+            lambda ended: f"{format_date(ended.date())} {ended:%H:%M}",
+            datetime.timestamp,
+            shown=False,
+            tint=_backup_tint,
+            explanation="When the last backup ended. Some backup programs don't tell Hyper-V.",
         ),
         Column("tags", "Tags", lambda _, vm: ", ".join(vm.tags), 14, shown=False),
         Column("notes", "Notes", lambda _, vm: vm.notes, 24, shown=False),

@@ -13,11 +13,13 @@ from hvgui.cluster.records.watched_past import VM_OFF
 from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE, check_of
 from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.rules.knowledge.gaps import is_of_absent_nodes, open_gaps_on
+from hvgui.cluster.rules.measurements.trend import MIN_DAYS
+from hvgui.cluster.rules.vms.backups import last_backup
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.attention.absent_nodes import KINDS_OF_RESERVE, is_present
 from hvgui.lab.attention.news import Look, News
-from hvgui.lab.attention.told import ToldFinding
+from hvgui.lab.attention.told import Past, ToldFinding
 from hvgui.requests.core.problems import NOT_READ
 from hvgui.requests.findings.parts import of_node, of_vm, of_volume
 from hvgui.requests.health.report import HealthFinding, HealthObject
@@ -63,6 +65,7 @@ def entries_of(
 ) -> list[ToldFinding]:
     """Return an entry for each object of each finding."""
     entries: list[ToldFinding] = []
+    past = _known_past(cluster)
     for finding in findings:
         cause = _cause_of(finding)
         entries += (
@@ -75,19 +78,55 @@ def entries_of(
                 thing.name,
                 finding.days_left,
                 finding.kind in logged_kinds,
+                began_ms=_began_ms(cluster, cause, cluster.vms.get(VmId(thing.id)) if thing.kind == "vm" else None),
+                rests_on=frozenset() if finding.days_left is None else past,
             )
             for thing in _subjects_of(finding) or [HealthObject("cluster", cluster.name)]
         )
     return entries
 
 
+def _known_past(cluster: Cluster) -> frozenset[Past]:
+    readings = cluster.readings
+    known = set()
+    if readings.watched is not None and readings.watched.rises:
+        known.add(Past.PACE)
+    if any(series.last_ordinal - series.first_ordinal >= MIN_DAYS for series in readings.history):
+        known.add(Past.HISTORY)
+    return frozenset(known)
+
+
+def _began_ms(cluster: Cluster, cause: str, vm: VirtualMachine | None) -> int | None:
+    """Return the `ToldFinding.began_ms` that a VM has now."""
+    if vm is None:
+        return None
+    if cause == VM_OFF:
+        past = cluster.readings.watched
+        stop = None if past is None else past.stops.get(vm.guid.lower())
+        return None if stop is None else stop.began_ms
+    ended = last_backup(cluster, vm) if _is_of_backups(cause) else None
+    return None if ended is None else round(1000 * ended.timestamp())
+
+
+def _is_of_backups(cause: str) -> bool:
+    check = check_of(cause)
+    return check is not None and Topic.BACKUPS in check.needs
+
+
 def joined_sentence(finding: HealthFinding, news: News) -> str:
     """Return which objects of a finding are news. Empty: all are, and the finding names them."""
     names = news.findings[finding.key]
-    is_whole = len(names) >= len(set(_subjects_of(finding)))
-    if is_whole and (len(names) == 1 or all(name in finding.sentence for name in names)):
-        return ""
+    if len(names) >= len(set(_subjects_of(finding))):
+        return subjects_sentence(finding, finding.sentence)
     return f"This is new for {list_names(names, _MAX_NAMES)}."
+
+
+def subjects_sentence(finding: HealthFinding, told_text: str) -> str:
+    """Return the objects that a finding is about. Empty: a text about it names them, or it has only one."""
+    names = list(dict.fromkeys(thing.name for thing in _subjects_of(finding) if thing.kind != "checkpoint"))
+    if len(names) <= 1 or all(name in told_text for name in names):
+        return ""
+    return f"That applies to {list_names(names, _MAX_NAMES)}."
 
 
 def _name_in_key(finding: HealthFinding) -> str:
@@ -129,12 +168,15 @@ class _Checked:
     def __init__(self, cluster: Cluster, *, has_full_place: bool) -> None:
         self._cluster = cluster
         self._has_full_place = has_full_place
+        self._past = _known_past(cluster)
 
     def covers(self, told: ToldFinding) -> bool:
         """Return whether the object of an earlier entry was checked for its cause, or is known to be deleted."""
         check = check_of(told.cause)
         needs = check.needs if check else ()
         kind = told.cause.partition(":")[0]
+        if not told.rests_on <= self._past:
+            return False
         if told.object_id.partition(" ")[0] not in ("vm", "node", "volume"):
             is_of_reserve = kind in KINDS_OF_RESERVE
             return self._has_all_nodes(in_service=is_of_reserve) and self._was_read(needs, None)
@@ -145,7 +187,7 @@ class _Checked:
             return False  # Health doesn't say of a full drive that it can fill up.
         if kind in KINDS_OF_RESERVE and not self._has_all_nodes(in_service=True):
             return False
-        return self._can_show(record, kind, needs) and self._was_read(needs, record)
+        return self._can_show(record, told) and self._was_read(needs, record)
 
     def recovery_text(self, ended: Sequence[ToldFinding]) -> str:
         """Return that the VMs or nodes of an ended finding are back. Empty: it's of another kind, or they aren't."""
@@ -153,20 +195,26 @@ class _Checked:
         names = list_names([record.name for record in records if record is not None])
         if ended[0].cause == VM_OFF and all(isinstance(vm, VirtualMachine) and vm.is_running for vm in records):
             return f"{names} {plural(len(ended), 'runs', 'run')} again"
+        if ended[0].cause == VM_OFF and None not in records:
+            return f"{names} {plural(len(ended), 'has', 'have')} run again"
+        if _is_of_backups(ended[0].cause) and None not in records:
+            return f"{names} {plural(len(ended), 'was', 'were')} backed up again"
         if ended[0].cause == "node" and all(isinstance(node, Node) and node.state is NodeState.UP for node in records):
             return f"{names} {plural(len(ended), 'is', 'are')} back in service"
         return ""
 
-    def _can_show(self, record: VirtualMachine | Node | Volume, kind: str, needs: Collection[Topic]) -> bool:
+    def _can_show(self, record: VirtualMachine | Node | Volume, told: ToldFinding) -> bool:
+        kind = told.cause.partition(":")[0]
         if isinstance(record, Volume):
             return record.state is not VolumeState.OFFLINE
         if isinstance(record, Node):
             return self._answers(record) if kind in _KINDS_OF_ONE_NODE else self._has_all_nodes(in_service=False)
-        if kind == VM_OFF and not record.is_running:
-            return False  # It has failed to start, or is being moved.
-        # Health only looks at the backups of the VMs whose data changes.
-        if Topic.BACKUPS in needs and not (record.state.holds_memory and _has_backup_time(record)):
-            return False
+        # A VM that doesn't run may have failed to start, or be moved. Only a later stop shows that it has run.
+        # Likewise, only a later backup ends a missed one, whatever is known of its rhythm.
+        if (kind == VM_OFF and not record.is_running) or _is_of_backups(kind):
+            began_ms = _began_ms(self._cluster, kind, record)
+            if began_ms is None or not told.is_over_by(began_ms):
+                return False
         return self._answers(self._cluster.nodes[record.owner]) and record.id not in self._vms_as_last_read
 
     def _was_read(self, topics: Iterable[Topic], record: object) -> bool:
@@ -203,7 +251,3 @@ class _Checked:
         yield from ((object_key(cluster, of_vm(vm)), vm) for vm in cluster.vms.values())
         yield from ((object_key(cluster, of_node(node)), node) for node in cluster.member_nodes)
         yield from ((object_key(cluster, of_volume(volume)), volume) for volume in cluster.volumes.values())
-
-
-def _has_backup_time(vm: VirtualMachine) -> bool:
-    return vm.protection.backup_age_seconds is not None

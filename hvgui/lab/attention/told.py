@@ -125,6 +125,15 @@ class Awareness(enum.Enum):
     """The finding was told again soon after its end, so it comes and goes."""
 
 
+class Past(enum.Enum):
+    """What a time left can be calculated from."""
+
+    PACE = "pace"
+    """The use of the last days."""
+    HISTORY = "history"
+    """That of a week or more."""
+
+
 class ToldFinding(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A finding, as far as it concerns one object."""
 
@@ -146,6 +155,14 @@ class ToldFinding(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """When the finding was last news. None: it was there at the reader's first look."""
     missing_ms: int | None = None
     """Since when the finding has been gone, or milder than it was told."""
+    began_ms: int | None = None
+    """For a stop: when it began. For a missed backup: when the last one ended. A later time makes it another case."""
+    rests_on: frozenset[Past] = frozenset()
+    """What the look knew of the past. One that knows less can't end the finding."""
+
+    def is_over_by(self, began_ms: int) -> bool:
+        """Return whether a stop or a backup is later than the one that was told."""
+        return began_ms > (self.began_ms or self.news_ms or 0) + _SAME_BEGINNING_MS
 
     @property
     def identity(self) -> str:

@@ -21,10 +21,12 @@ from hvgui.lab.attention.told import Told, ToldIncident, last_failure_ns
 from hvgui.lab.batch.dated_incidents import DatedIncidents
 from hvgui.lab.daily.first_line import Headline
 from hvgui.lab.daily.told import error_event
+from hvgui.lab.daily.usual_stops import without_usual_stops
 
-_MAX_NAMED_VMS = 8
+_MAX_NAMED_VMS = 20
 _MAX_BLIND_SPOTS = 3
 _MAX_QUOTE_CHARACTERS = 160
+_UNKNOWN = Headline("it isn't known whether a VM was down", Rating.UNKNOWN)
 
 
 class ReportPeriod(NamedTuple):
@@ -68,13 +70,17 @@ class ReportPeriod(NamedTuple):
             if incident.key not in new_keys
             if incident.ended_ns is None or incident.ended_ns > self.since_ns or incident.key in ended_keys
         ]
-        lines = _new_lines(history, new)
-        lines += (_continued_line(history, incident, is_new=incident.key in ended_keys) for incident in continued)
+        lines = _new_lines(history, without_usual_stops(new, history.happened))
+        for incident in without_usual_stops(continued, history.happened):
+            lines.append(_continued_line(history, incident, is_new=incident.key in ended_keys))
         if period.blind_spots:
             lines.append(_gap_line(history, period, is_new=self._gap_event in news.events))
         if period.unplaced:
             is_new = any(error_event(line.event_number) in news.events for line in period.unplaced)
             lines.append(_errors_line(period, is_new=is_new))
+        if self.since_ns >= period.ended_ns:
+            text = f"Nothing was read since {history.clock.dated(period.ended_ns)}."
+            return _UNKNOWN, (*lines, ReportLine(text, Rating.UNKNOWN))
         if not lines:
             lines.append(ReportLine(quiet_sentence(period, history.clock.dated), quiet_rating(period)))
         return _headline(new, continued, period), tuple(lines)
@@ -130,19 +136,27 @@ def _new_lines(history: DatedIncidents, incidents: Sequence[IncidentAccount]) ->
         details = []
         if latest.kind is IncidentKind.OUTAGE and latest.nodes and not (latest.parts[0].reason or doubt_text(latest)):
             details.append(cause_text(latest.parts[0]))
-        if len(latest.vms) > 1:
-            details.append(f"VMs: {list_names([vm.name for vm in latest.vms], _MAX_NAMED_VMS)}.")
+        details.append(_vm_names(latest, text))
         # VMs are stopped on purpose every day.
         is_news = not latest.has_vm_stops
         lines.append(ReportLine(text, series.rating(), detail=" ".join(filter(None, details)), is_new=is_news))
     return sorted(lines, key=lambda line: -line.rating.rank)
 
 
+def _vm_names(incident: IncidentAccount, sentence: str) -> str:
+    """Return the VMs that a sentence only counts. Those that aren't known to run again come first."""
+    vms = sorted(incident.vms, key=lambda vm: vm.recovery in (VmRecovery.RESTARTED, VmRecovery.RESUMED))
+    names = [part.name for part in incident.parts] if incident.has_vm_stops else [vm.name for vm in vms]
+    return "" if all(name in sentence for name in names) else f"VMs: {list_names(names, _MAX_NAMED_VMS)}."
+
+
 def _continued_line(history: DatedIncidents, incident: IncidentAccount, *, is_new: bool) -> ReportLine:
     text = incident_sentence(incident, history.clock.dated)
     if incident.ended_ns is None:
-        return ReportLine(text, incident_rating(incident), "Not over")
-    return ReportLine(text, Rating.UNKNOWN, "Over now", is_new=is_new and incident.is_failure)
+        return ReportLine(text, incident_rating(incident), "Not over", _vm_names(incident, text))
+    return ReportLine(
+        text, Rating.UNKNOWN, "Over now", _vm_names(incident, text), is_new=is_new and incident.is_failure
+    )
 
 
 def _gap_line(history: DatedIncidents, period: WhatHappened, *, is_new: bool) -> ReportLine:
@@ -168,7 +182,7 @@ def _headline(new: Sequence[IncidentAccount], continued: Sequence[IncidentAccoun
         failures = (incident for incident in (*new, *continued) if not incident.has_vm_stops)
         return Headline(downtime, worst_rating(Rating.WARNING, *map(incident_rating, failures)))
     if not is_all_read or any(incident.vms and not incident.has_vm_stops for incident in new):
-        return Headline("it isn't known whether a VM was down", Rating.UNKNOWN)
+        return _UNKNOWN
     if period.unplaced:
         return Headline("Windows logged errors or warnings", Rating.WARNING)
     if problems := [found for found in new if found.kind is IncidentKind.PROBLEM]:

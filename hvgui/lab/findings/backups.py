@@ -1,6 +1,6 @@
 """Findings on backups, and on what they leave behind in the chains of disk files. `space.py` merges checkpoints."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
@@ -8,21 +8,23 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.records.watched_past import BackupRhythm
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.gaps import open_gaps_on
+from hvgui.cluster.rules.vms.backups import backup_rhythm, backups_of_last_night, is_backup_overdue, last_backup
 from hvgui.cluster.rules.vms.protection import (
     DAY_SECONDS,
     RECENT_BACKUP_SECONDS,
     age_text,
     is_shared_vhdx,
 )
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.calendar import format_day
+from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.requests.checks.disks.disk_plan import extension
 from hvgui.requests.findings.parts import INFO, WARNING, of_vm, on_vm, one_if_many
 from hvgui.requests.findings.vm_files import damaged_chain, leftover_files
-from hvgui.requests.health.report import HealthFinding, HealthFix
+from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
 
-_LATE_SECONDS = DAY_SECONDS // 2
 _CHECK_ITS_JOB = "Check its job in your backup program, or accept the risk if its replica or its guest is backed up."
 
 
@@ -60,7 +62,7 @@ def _vms_in_use(cluster: Cluster) -> list[VirtualMachine]:
     return [vm for vm in cluster.vms.values() if vm.state.holds_memory]
 
 
-def _backup_ages(vms: Sequence[VirtualMachine]) -> list[tuple[VirtualMachine, int]]:
+def _backup_ages(vms: Iterable[VirtualMachine]) -> list[tuple[VirtualMachine, int]]:
     return [(vm, age) for vm in vms if (age := vm.protection.backup_age_seconds) is not None]
 
 
@@ -69,20 +71,11 @@ def _has_recent_backup(vms: Sequence[VirtualMachine]) -> bool:
     return any(age <= RECENT_BACKUP_SECONDS for _, age in _backup_ages(vms))
 
 
-def _rhythm_of(cluster: Cluster, vm: VirtualMachine) -> BackupRhythm | None:
-    """A silent node's VMs keep the backup times of its last answer, which say nothing about last night."""
-    past = cluster.readings.watched
-    if past is None or cluster.nodes[vm.owner].unanswered_since_ns is not None:
-        return None
-    return past.backups.get(vm.guid.lower())
-
-
-def _missed_backup_finding(vm: VirtualMachine, age_seconds: int, rhythm: BackupRhythm) -> HealthFinding | None:
-    if age_seconds <= rhythm.longest_gap_seconds + _LATE_SECONDS:
-        return None
+def _missed_backup_finding(cluster: Cluster, vm: VirtualMachine, rhythm: BackupRhythm) -> HealthFinding:
     days = round(rhythm.common_gap_seconds / DAY_SECONDS)
-    how_often = "every day" if days <= 1 else f"every {days} days"
-    consequence = f"It usually gets one {how_often}. The last was {age_text(age_seconds)} ago."
+    consequence = f"It usually gets one {'every day' if days <= 1 else f'every {days} days'}."
+    if last := last_backup(cluster, vm):
+        consequence += f" The last ended at {last:%H:%M} on {format_day(last.date())}."
     return on_vm("old-backup", vm, WARNING, f"{vm.name} has missed its backup", consequence, _CHECK_ITS_JOB)
 
 
@@ -90,12 +83,13 @@ def _old_backup_findings(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Ite
     """A missed backup and an old one are one kind, because the one becomes the other when its rhythm is forgotten."""
     missed = []
     overdue = []
-    for vm, age in _backup_ages(vms):
-        if (rhythm := _rhythm_of(cluster, vm)) is None:
-            if age > RECENT_BACKUP_SECONDS:
-                overdue.append((vm, age))
-        elif finding := _missed_backup_finding(vm, age, rhythm):
-            missed.append(finding)
+    for vm, age in _backup_ages(cluster.vms.values()):
+        if not is_backup_overdue(cluster, vm):
+            continue
+        if rhythm := backup_rhythm(cluster, vm):
+            missed.append(_missed_backup_finding(cluster, vm, rhythm))
+        elif vm.state.holds_memory:
+            overdue.append((vm, age))
     if overdue and not missed and not _has_recent_backup(vms):
         yield HealthFinding(
             "no-recent-backup",
@@ -150,6 +144,26 @@ def _old_format_finding(cluster: Cluster, vm: VirtualMachine) -> HealthFinding |
     consequence = f"A power failure can damage {list_names(names, 2)}."
     advice = "Merge it into its parent, and convert that to VHDX while the VM is off."
     return on_vm("differencing-vhd", vm, WARNING, title, consequence, advice)
+
+
+def backup_cards(cluster: Cluster) -> tuple[HealthCard, ...]:
+    """Return the card on last night's backups, if any were due."""
+    night = backups_of_last_night(cluster)
+    due_count = len(night.done) + len(night.missed) + len(night.running)
+    if not due_count and not night.unread:
+        return ()
+    answer = "It isn't known which VMs were backed up last night"
+    if due_count:
+        verb = plural(due_count, "was", "were")
+        answer = f"{len(night.done):,} of {count_of(due_count, 'VM')} {verb} backed up last night"
+    others = {"Missed": night.missed, "Still running": night.running, "Not read": night.unread}
+    detail = ". ".join(f"{state}: {list_names([vm.name for vm in vms])}" for state, vms in others.items() if vms)
+    rating = Rating.GOOD
+    if night.missed:
+        rating = Rating.WARNING
+    elif night.running or night.unread:
+        rating = Rating.UNKNOWN
+    return (HealthCard("backups", "Backups", rating, answer, detail),)
 
 
 def backup_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import StartAction
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.records.watched_past import VM_OFF, OpenStop
+from hvgui.cluster.records.watched_past import STOP_GRACE_MS, VM_OFF, OpenStop
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.rules.vms.partners import is_last_of_partners
 from hvgui.cluster.rules.vms.protection import HOUR_SECONDS, age_text
@@ -20,7 +20,6 @@ from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.health.risks import accepted_note
 from hvgui.requests.vms.lifecycle import ResumeVm, StartVm
 
-_GRACE_MS = 3_600_000
 _STATES = {VmState.OFF: "off", VmState.SAVED: "saved", VmState.PAUSED: "paused"}
 
 
@@ -34,7 +33,7 @@ def left_off_findings(cluster: Cluster, time_ns: int) -> Iterator[HealthFinding]
     groups: dict[tuple[bool, HealthSeverity], list[HealthFinding]] = defaultdict(list)
     for vm in cluster.vms.values():
         stop = past.stops.get(vm.guid.lower())
-        if stop is None or not _is_left_stopped(vm) or now_ms - stop.began_ms < stop.usual_ms + _GRACE_MS:
+        if stop is None or not _is_left_stopped(vm) or not stop.is_overdue(now_ms):
             continue
         finding = _finding(cluster, vm, stop, now_ms)
         groups[accepted_note(cluster, finding) is not None, finding.severity].append(finding)
@@ -58,7 +57,7 @@ def _finding(cluster: Cluster, vm: VirtualMachine, stop: OpenStop, now_ms: int) 
     severity, why = _weight(cluster, vm)
     began = datetime.fromtimestamp(stop.began_ms / 1000, _zone_of(cluster))
     habit = f"It {'stopped' if stop.is_exact else 'was first seen so'} at {began:%H:%M} on {format_day(began.date())}."
-    if stop.usual_ms >= _GRACE_MS:
+    if stop.usual_ms >= STOP_GRACE_MS:
         usual_seconds = math.ceil(stop.usual_ms / 1000 / HOUR_SECONDS) * HOUR_SECONDS
         habit += f" It usually runs again within {age_text(usual_seconds)}."
     verb = "Resume" if vm.state is VmState.PAUSED else "Start"

@@ -1,50 +1,113 @@
-"""Finds how often a VM is backed up, from the times of its last backup in many readings.
+"""Learns in which nights of the week a VM is backed up, and by when, from its last backup's time in many readings.
 
-A VM with backups from Monday to Friday has gaps of one day, and of three. A gap that was seen twice is usual, so it
-has missed a backup after three and a half days. Until two weekends were seen, a weekend has the benefit of the doubt.
+FILE01 has had backups from Monday to Friday, which ended by 23:00. So Tuesday's is missed at 01:00 on Wednesday, and
+none is due on Saturday. A night lasts from noon to noon. Times are local, so summer time moves none.
 """
 
-from calendar import SATURDAY, SUNDAY
-from collections.abc import Sequence
-from datetime import datetime, timedelta, tzinfo
-from itertools import pairwise
+from calendar import FRIDAY, SATURDAY, SUNDAY, THURSDAY, TUESDAY, WEDNESDAY
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from datetime import date, datetime, time, timedelta
+from itertools import count, pairwise
 from statistics import median_low
+from typing import NamedTuple
 
 from hvgui.cluster.records.watched_past import BackupRhythm
-from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS
+from hvgui.cluster.rules.vms.backups import NIGHT_BEGINS
 
-_LONGEST_UNWATCHED_MS = DAY_MS + 6 * HOUR_MS
-"""A reading only has the last backup. After a longer time without readings, it may hide others."""
-_WEEKEND_MS = 3 * DAY_MS
-_MIN_GAPS = 2
+_DAY = timedelta(days=1)
+_WEEK = timedelta(days=7)
+_GRACE = timedelta(hours=2)
+_HOURS_AROUND_NOON = range(9, 15)
+_MIDWEEK = (TUESDAY, WEDNESDAY, THURSDAY, FRIDAY)
+_WEEKEND = (SATURDAY, SUNDAY)
 
 
-def rhythm_of(sightings: Sequence[tuple[int, int]], zone: tzinfo) -> BackupRhythm | None:
-    """Return a VM's rhythm, or None. Each sighting is the time of a reading and that of the last backup, in order."""
-    gaps = [
-        (earlier_ms, later_ms)
-        for (read_ms, earlier_ms), (_, later_ms) in pairwise(sightings)
-        if earlier_ms < later_ms <= read_ms + _LONGEST_UNWATCHED_MS
-    ]
-    if len(gaps) < _MIN_GAPS:
+class BackupSighting(NamedTuple):
+    """What one reading says of a VM."""
+
+    read: datetime
+    backup: datetime
+
+
+def rhythm_of(sightings: Sequence[BackupSighting], now: datetime, *, is_running: bool = False) -> BackupRhythm | None:
+    """Return when a VM's backup is missed. None: it has no usual nights yet. The oldest sighting comes first."""
+    backups = sorted({sighting.backup for sighting in sightings})
+    calendar = _Calendar(backups, sightings)
+    if not calendar.weekdays:
         return None
-    lengths_ms = sorted(later_ms - earlier_ms for earlier_ms, later_ms in gaps)
-    # Readings that are a day apart can't show a shorter rhythm.
-    longest_ms = max(DAY_MS, lengths_ms[-2], _weekend_gap_ms(gaps, sightings[-1][1], zone))
-    return BackupRhythm(longest_ms // 1000, median_low(lengths_ms) // 1000)
+    last = sightings[-1].backup
+    deadlines = calendar.deadlines_after(last)
+    passed = []
+    while (upcoming := next(deadlines)) < now:
+        passed.append(upcoming)
+    # A backup that runs excuses its own night, but not an earlier one.
+    is_missed = len(passed) > is_running
+    deadline = passed[-1] if is_missed else upcoming
+    common_gap = median_low(later - earlier for earlier, later in pairwise(backups))
+    return BackupRhythm(round((deadline - last).total_seconds()), round(common_gap.total_seconds()))
 
 
-def _weekend_gap_ms(gaps: Sequence[tuple[int, int]], last_ms: int, zone: tzinfo) -> int:
-    """Return the gap that a weekend may have, as long as too few were seen to show that twice."""
+class _Calendar:
+    """The usual nights of one VM. A night goes by the date on which it begins."""
 
-    def day_after(backup_ms: int) -> int:
-        return (datetime.fromtimestamp(backup_ms / 1000, zone) + timedelta(days=1)).weekday()
+    def __init__(self, backups: Sequence[datetime], sightings: Sequence[BackupSighting]) -> None:
+        # The backups of a job that ends around noon would fall into two nights by turns.
+        is_by_day = 2 * sum(backup.hour in _HOURS_AROUND_NOON for backup in backups) > len(backups)
+        self._begins = timedelta() if is_by_day else NIGHT_BEGINS
+        self._done = {self._night_of(backup): backup for backup in backups}
+        self._ends: dict[int, list[timedelta]] = defaultdict(list)
+        """For each weekday: how long after the beginning of their nights its backups ended."""
+        for night, backup in self._done.items():
+            self._ends[night.weekday()].append(backup - self._beginning_of(night))
+        # One or two weekdays may have a retry or a full backup, which says nothing about the others.
+        latest = sorted(map(max, self._ends.values()), reverse=True)
+        self._usual_end = latest[min(2, len(latest) // 2)]
+        self.weekdays = self._usual_weekdays(self._skipped_nights(sightings))
 
-    longest_ms = 0
-    for weekday in (SATURDAY, SUNDAY):
-        lengths_ms = [later_ms - earlier_ms for earlier_ms, later_ms in gaps if day_after(earlier_ms) == weekday]
-        if not lengths_ms and day_after(last_ms) == weekday:
-            return _WEEKEND_MS
-        if len(lengths_ms) == 1:
-            longest_ms = max(longest_ms, min(_WEEKEND_MS, *lengths_ms))
-    return longest_ms
+    def deadlines_after(self, backup: datetime) -> Iterator[datetime]:
+        """Generate when the backups of all later nights count as missed."""
+        nights = (self._night_of(backup) + days * _DAY for days in count(1))
+        return (self._deadline_of(night) for night in nights if night.weekday() in self.weekdays)
+
+    def _night_of(self, moment: datetime) -> date:
+        return (moment - self._begins).date()
+
+    def _beginning_of(self, night: date) -> datetime:
+        return datetime.combine(night, time()) + self._begins
+
+    def _deadline_of(self, night: date) -> datetime:
+        seen_twice = sorted(self._ends.get(night.weekday(), ()))[:-1]
+        return self._beginning_of(night) + max([self._usual_end, *seen_twice]) + _GRACE
+
+    def _skipped_nights(self, sightings: Sequence[BackupSighting]) -> set[date]:
+        """Return the nights that a reading has seen without a backup. Others may be hidden by a later backup.
+
+        The pause that lasts teaches nothing, and neither does one of over a week: the job was broken, or the VM off.
+        """
+        last_read = {sighting.backup: sighting.read for sighting in sightings}
+        skipped = set()
+        for backup, following in pairwise(sorted(last_read)):
+            first = self._night_of(backup)
+            pause = self._night_of(following) - first
+            if pause <= _WEEK:
+                nights = (first + days * _DAY for days in range(1, pause.days))
+                skipped |= {night for night in nights if self._deadline_of(night) <= last_read[backup]}
+        return skipped
+
+    def _usual_weekdays(self, skipped_nights: Collection[date]) -> set[int]:
+        done = Counter(night.weekday() for night in self._done)
+        skipped = Counter(night.weekday() for night in skipped_nights)
+        usual = {weekday for weekday in done if done[weekday] >= 2 and done[weekday] > 2 * skipped[weekday]}
+        if not any(night + _DAY in self._done and night + 2 * _DAY in self._done for night in self._done):
+            return usual
+        # Three nights in a row make a daily job. It needs less evidence, except for the weekend and the day after it.
+        days_later = (self._begins + self._usual_end).days
+        night_of_day = [(day - days_later) % 7 for day in range(7)]
+        usual |= {night_of_day[day] for day in _MIDWEEK if skipped[night_of_day[day]] < 2}
+        has_whole_weekend = all(done[night_of_day[day]] for day in _WEEKEND)
+        for day, weekday in enumerate(night_of_day):
+            least_done = 2 if day in _WEEKEND and not has_whole_weekend else 1
+            if done[weekday] >= least_done and done[weekday] > skipped[weekday]:
+                usual.add(weekday)
+        return usual

@@ -1,5 +1,6 @@
 """Adds an inventory file to a recording, as if its cluster had been followed at the moment of its collection."""
 
+import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -31,6 +32,7 @@ from hvgui.exchange.recording.live_readings import (
 )
 from hvgui.exchange.recording.locks import has_writer
 from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.source import ReadingOrigin, SourceMessage
 from hvgui.lab.daily.morning import has_read_a_node
 from hvgui.lab.messages.errors import LabError
@@ -49,6 +51,11 @@ def record_inventory(inventory: Path, recording: Path) -> Path:
     if not has_read_a_node(cluster):
         return inventory
     source = _InventorySource(inventory, cluster, content)
+    if _is_in_future(source.now_ms()):
+        raise LabError(
+            f"Can't record {inventory.name} because it's dated {cluster.collected[:10]}, which is over a day ahead. "
+            "Check the clocks of this computer and of the one that collects, and collect again."
+        )
     if not _lacks(recording, source):
         return recording
     if has_writer(recording):
@@ -65,6 +72,11 @@ def record_inventory(inventory: Path, recording: Path) -> Path:
     return recording
 
 
+def _is_in_future(time_ms: int) -> bool:
+    """A recording can't go back, so such an inventory would block all that follow it."""
+    return time_ms > time.time_ns() // 1_000_000 + DAY_MS
+
+
 def _lacks(path: Path, source: _InventorySource) -> bool:
     """Return whether the inventory is still to be added. Raises LabError if that would turn the time back."""
     try:
@@ -79,9 +91,12 @@ def _lacks(path: Path, source: _InventorySource) -> bool:
             end = clocks.moment(recording.last_ms)
     except RecordingError:
         return True  # The writer creates or repairs it.
+    remedy = "Collect a new inventory, or leave out --record."
+    if _is_in_future(round(1000 * end.timestamp())):
+        remedy = "That is in the future, so check this computer's clock, or enter another recording."
     raise LabError(
         f"Can't add {source.path.name} to {path.name} because it was collected before the recording's end, "
-        f"{end:%Y-%m-%d %H:%M}. Collect a new inventory, or leave out --record."
+        f"{end:%Y-%m-%d %H:%M}. {remedy}"
     )
 
 

@@ -55,5 +55,6 @@ class LivePast:
             self._with_past = None
         if self._with_past is None or self._plain is not record.readings:
             self._plain = record.readings
-            self._with_past = replace(record.readings, watched=self._watch.past_of(record.vms, self._zero_ms))
-        return replace(record, readings=self._with_past)
+            past = self._watch.past_of(record.vms, self._zero_ms, reading.time_ms)
+            self._with_past = replace(record.readings, watched=past)
+        return replace(self._watch.with_forgotten_backups(record), readings=self._with_past)

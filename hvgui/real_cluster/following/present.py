@@ -15,7 +15,7 @@ from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
-from hvgui.lab.importing.watched_past import PastWatch, with_past
+from hvgui.lab.importing.watched_past import PastWatch
 from hvgui.lab.incidents.log_faults.faults import with_faults
 from hvgui.lab.messages.frames import Pace
 from hvgui.real_cluster.following.clock import WindowClock
@@ -111,7 +111,7 @@ class OpenedRecording(Present):
         self._moment = past.ask(lambda opened: opened.moment(opened.end_ns)).result()
         record = self._moment.opening.record
         watch = past.ask(lambda opened: PastWatch.of_recording(opened.recording)).result()
-        record = with_past(record, watch.past_of(record.vms, self.window_clock.midnight_ms))
+        record = watch.added_to(record, self.window_clock.midnight_ms, self._recorded.last_ms)
         self._configuration = replace(record, accepted_risks=self.risks.read())
         self._show(self._configuration)
         about_damage = past.ask(lambda opened: opened.recording.notice).result()

@@ -155,7 +155,7 @@ class RealFinding(msgspec.Struct, frozen=True, gc=False):
 class HealthCard(msgspec.Struct, frozen=True):
     """A card of the Health tab: the answer to one of its fixed questions."""
 
-    key: Literal["node", "drive", "storage", "site", "patch-night", "growth", "memory", "drives", "restart"]
+    key: Literal["node", "drive", "storage", "site", "patch-night", "growth", "memory", "drives", "restart", "backups"]
     question: str
     """`If a node fails`."""
     rating: Rating
@@ -325,7 +325,7 @@ class HealthReport(msgspec.Struct, frozen=True):
             return f"{summary}, but not everything could be checked."
         if parts or self.only_in_lab:
             return f"{summary}."
-        return f"{self.cluster} passed every check."
+        return f"{self.cluster} has no findings in what was checked."
 
 
 def _nonzero_counts(*counts: tuple[int, str]) -> list[str]:

@@ -64,12 +64,15 @@ def timer(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Timer:
     return Timer(tmp_path, capsys)
 
 
-def test_inventory_is_added_once_and_an_older_one_is_refused(timer: Timer) -> None:
+def test_inventory_is_added_once_and_an_older_or_a_future_one_is_refused(timer: Timer) -> None:
     assert timer.run(3, "--only-news", encoding="utf-16")[1]
     assert timer.run(3, "--only-news") == (0, "", "")
     code, _, errors = timer.run(2)
     assert code == 2
     assert "collected before the recording's end, 2026-11-03" in errors
+    timer.path.write_text(json.dumps(timer.inventory | {"collected": "2999-01-01T09:00:00+00:00"}), "utf-8")
+    assert main(["report", str(timer.path), "--record", str(timer.recording)]) == 2
+    assert "over a day ahead" in timer.run(3)[2]
     with Recording.open(timer.recording) as recording:
         assert len(list(recording.full_readings())) == 1
 
@@ -86,23 +89,32 @@ def test_deleted_vm_is_a_change_but_an_unread_list_of_vms_is_none(timer: Timer) 
     assert [change.sentence for change in recorded_changes(timer.recording, 0)] == [f"{vms[0]['Name']} was deleted."]
 
 
-def test_missed_backup_is_found_on_the_second_morning_and_accepted_only_for_its_vm(timer: Timer) -> None:
+def test_missed_backup_is_found_on_the_first_morning_and_accepted_only_for_its_vm(timer: Timer) -> None:
     first, second, *others = timer.vms
     for day in (2, 3, 4):
         timer.back_up(day, timer.vms)
         timer.run(day)
     timer.back_up(5, [second, *others])
-    assert not timer.findings(5, "old-backup")  # 32 hours
-    timer.back_up(6, [second, *others])
-    (missed,) = timer.findings(6, "old-backup")
+    (missed,) = timer.findings(5, "old-backup")
     assert missed.sentence == (
-        f"{first['Name']} has missed its backup. It usually gets one every day. The last was 2 days ago."
+        f"{first['Name']} has missed its backup. It usually gets one every day. The last ended at 03:00 on 4 November."
     )
+    (card,) = (card for card in timer.morning.health.cards if card.key == "backups")
+    assert card.answer == f"{len(timer.vms) - 1} of {len(timer.vms)} VMs were backed up last night"
+    assert f"{card.answer}. Missed: {first['Name']}." in timer.run(5)[1]
 
     cluster = timer.morning.cluster
     save_risks(timer.recording, cluster.name, accept(missed, "").risks_after(cluster.accepted_risks))
-    timer.back_up(10, others)
-    assert [finding.subject for finding in timer.findings(10, "old-backup")] == [second["Name"]]
+    timer.back_up(6, others)
+    second |= {"Id": "00000000-0000-4000-8000-000000000001", "LastSuccessfulBackupTime": None}  # It was restored.
+    assert [finding.subject for finding in timer.findings(6, "old-backup")] == [second["Name"]]
+
+    for vm in timer.vms:
+        vm["LastSuccessfulBackupTime"] = None
+    timer.inventory["problems"] = [{"where": "MILL-HV1: last backups", "message": "Provider load failure"}]
+    report = json.loads(timer.run(7, "--json")[1])
+    assert [(line["rating"], line["is_new"]) for line in report["backups"]] == [("unknown", True)]
+    assert "backup" not in str(report["gone"])
 
 
 def test_rise_of_two_days_gives_the_days_to_health_capacity_and_the_report(timer: Timer) -> None:
@@ -157,12 +169,13 @@ def test_health_and_capacity_of_a_recording_agree_with_its_report(timer: Timer, 
 def test_inventory_that_is_no_longer_renewed_is_an_unread_cluster(timer: Timer) -> None:
     told = Told()
     reports = []
-    for day, hours in ((2, 1), (2, 25), (2, 49), (2, 73), (6, 97)):
+    for day, hours in ((2, 1), (2, 20), (2, 25), (2, 49), (6, 97)):
         timer.findings(day, "")
         report, told, _ = telling_of(timer.morning, told, hours * HOUR_MS)
         reports.append(report)
     assert [report.has_news for report in reports] == [True, False, True, True, True]
     assert [bool(report.why_unread) for report in reports] == [False, False, True, True, False]
+    assert "It isn't known whether a VM was down" in reports[1].answer
 
 
 def test_restored_vm_is_not_just_called_deleted(timer: Timer) -> None:

@@ -11,7 +11,9 @@ from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.watched_past import OpenStop, SpaceRise, WatchedPast
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.lab.attention.by_object import entries_of, look_of
 from hvgui.lab.attention.told import ToldFinding
@@ -24,7 +26,7 @@ def record() -> ClusterRecord:
     made = Lab.new(nodes=2, vms=2).world.cluster.record()
     protection = replace(made.vms[0].protection, backup_age_seconds=3600)
     vms = (replace(vm, owner=vm.id, guid=f"guid-{vm.id}", protection=protection) for vm in made.vms)
-    return replace(made, vms=tuple(vms))
+    return replace(made, vms=tuple(vms), collected="2027-03-01T07:00+00:00")
 
 
 def entries(record: ClusterRecord, key: str, kinds: str) -> list[ToldFinding]:
@@ -78,6 +80,13 @@ def with_gap(topic: Topic, cause: GapCause = GapCause.FAILED) -> Callable[[Clust
     return lambda record: replace(record, gaps=FactGaps((FactGap(topic, cause),), is_recorded=True))
 
 
+backed_up = with_vm(protection=VmProtection(backup_age_seconds=60))
+
+
+def with_past(record: ClusterRecord, **past) -> ClusterRecord:
+    return replace(record, readings=replace(record.readings, watched=WatchedPast(0, **past)))
+
+
 def without_vm(record: ClusterRecord) -> ClusterRecord:
     return replace(record, vms=record.vms[1:])
 
@@ -91,12 +100,14 @@ def test_vm_is_known_by_its_id(record: ClusterRecord, change, is_same: bool) -> 
 @pytest.mark.parametrize(
     ("key", "kind", "changes", "was_checked"),
     [
-        ("old-backup", "vm", [], True),
-        ("old-backup", "vm", [with_node(0, unanswered_since_ns=0)], False),
-        ("old-backup", "vm", [with_node(1, unanswered_since_ns=0)], True),
+        ("old-backup", "vm", [], False),
+        ("old-backup", "vm", [backed_up], True),
+        ("old-backup", "vm", [backed_up, with_node(0, unanswered_since_ns=0)], False),
+        ("old-backup", "vm", [backed_up, with_node(1, unanswered_since_ns=0)], True),
         ("old-backup", "vm", [with_vm(state=VmState.OFF)], False),
-        ("old-backup", "vm", [with_gap(Topic.BACKUPS)], False),
-        ("old-backup", "vm", [with_gap(Topic.CLOCKS)], True),
+        ("old-backup", "vm", [with_vm(protection=VmProtection())], False),
+        ("old-backup", "vm", [backed_up, with_gap(Topic.BACKUPS)], False),
+        ("old-backup", "vm", [backed_up, with_gap(Topic.CLOCKS)], True),
         ("old-backup", "vm", [without_vm], True),
         ("old-backup", "vm", [without_vm, with_gap(Topic.VMS)], False),
         ("vm-off", "vm", [], True),
@@ -122,7 +133,8 @@ def test_reading_only_clears_what_it_could_have_shown(record, key, kind, changes
     [
         ("vm-off:{vm}", "vm", "{} runs again"),
         ("node:{node}", "node", "{} is back in service"),
-        ("old-backup", "vm", ""),
+        ("old-backup", "vm", "{} was backed up again"),
+        ("local-iso", "vm", ""),
     ],
 )
 def test_end_is_put_plainly_if_the_object_is_back(record, key, kind, text) -> None:
@@ -130,6 +142,22 @@ def test_end_is_put_plainly_if_the_object_is_back(record, key, kind, text) -> No
     assert look_of(Cluster(record), ()).recovery_text(ended) == text.format(ended[0].name)
     paused = tuple(replace(node, state=NodeState.PAUSED) for node in record.nodes)
     assert not look_of(Cluster(replace(record, nodes=paused, vms=())), ()).recovery_text(ended)
+
+
+def test_only_a_later_stop_shows_that_a_stopped_vm_has_run(record) -> None:
+    off = with_vm(state=VmState.OFF)(record)
+    first, later = (with_past(off, stops={"guid-0": OpenStop(began_ms)}) for began_ms in (10**8, 10**9))
+    (told,) = entries(first, "vm-off:{vm}", "vm")
+    assert [look_of(Cluster(one), []).was_checked(told) for one in (off, first, later)] == [False, False, True]
+
+
+def test_time_left_only_ends_in_a_look_that_has_the_past(record) -> None:
+    rising, steady = (with_past(record, rises={"v": SpaceRise(pace, 2)}) for pace in (10**12, 0))
+    objects = (of_volume(record.volumes[0]),)
+    finding = HealthFinding("volume-full", HealthSeverity.CRITICAL, "", "", objects, HealthFix(""), days_left=1)
+    (told,) = entries_of(Cluster(rising), [finding])
+    looks = (record, with_past(record), steady)
+    assert [look_of(Cluster(one), []).was_checked(told) for one in looks] == [False, False, True]
 
 
 def test_drive_that_has_become_full_can_still_fill_up(record) -> None:

@@ -122,6 +122,12 @@ def test_time_left_is_news_when_it_has_halved(kind: Reader, days_left: list, tol
     assert [days for days in days_left if reader.look(volume(days)).findings] == told
 
 
+def test_finding_that_has_ended_between_two_looks_is_news_again() -> None:
+    reader = Listener()
+    looks = ([replace(entry, began_ms=minute * MINUTE_MS) for entry in backups("A")] for minute in (9, 8, 9, 999))
+    assert [reader.look(found).is_of_state for found in looks] == [True, False, False, True]
+
+
 def test_worse_severity_is_news_and_a_milder_one_is_not() -> None:
     reader = Listener()
     severities = (WARNING, CRITICAL, CRITICAL, WARNING, CRITICAL)

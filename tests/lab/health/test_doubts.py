@@ -103,7 +103,7 @@ def test_missing_heartbeat_is_not_told_as_missing_services(read: Read) -> None:
 
 def test_verdict_tells_that_the_patch_night_was_not_checked() -> None:
     report = HealthReport("C", 0, (), (), is_complete=True)
-    assert report.verdict == "C passed every check."
+    assert report.verdict == "C has no findings in what was checked."
     assert replace(report, not_checked=(PATCH_NIGHT,)).verdict == "C has no findings, but a patch night wasn't checked."
 
 

@@ -65,8 +65,8 @@ CHECKS = (
         ("no-recent-backup", "old-backup"),
         (Topic.BACKUPS,),
         validate=None,
-        remark="After a week, if your backup program has ever reported one to Hyper-V. With a recording, half a day "
-        "after the VM's longest usual gap, weekends included.",
+        remark="After a week, if your backup program has ever reported one to Hyper-V. With a recording, two hours "
+        "after the VM's usual time on its usual weekdays.",
         why_silent="No job uses a backup. It only matters when data has to be restored.",
     ),
     HealthCheck(

@@ -24,6 +24,7 @@ _TOOLTIPS = {
     "memory": "Shows what uses the host's memory.",
     "drives": "Shows the drives.",
     "restart": "Lists the virtual machines.",
+    "backups": "Lists the virtual machines.",
 }
 _ENTER_TOOLTIP = "Opens the settings in which you can enter it."
 _GAP = 7
