@@ -15,7 +15,7 @@ from hvgui.exchange.files.file_lock import FileLock
 from hvgui.lab.daily.risks import LabRisks
 from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.real_cluster.alerts.outbox import AlertOutbox
-from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.presence import announce_alerts
 from hvgui.real_cluster.alerts.session_alerts import Alerts, named
 from hvgui.real_cluster.alerts.told_causes import ToldCauses
 from hvgui.real_cluster.following.session import FollowedSession
@@ -81,7 +81,7 @@ class Alerting:
 
     def announce(self, status: FollowingStatus) -> None:
         """Show a window that it needn't send the alerts of a cluster that has been read."""
-        self._presence = self._presence or Presence.of_alerts(status).announce()
+        self._presence = announce_alerts(status)
 
     def tell_troubles(self) -> None:
         """Print new failures of deliveries, and send why a file can't be written, although following goes on."""

@@ -16,11 +16,12 @@ from hvgui.cli.commands import follow, report
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.files.file_lock import FileLock
-from hvgui.exchange.recording.locks import writer_lock
-from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
+from hvgui.exchange.recording.locks import window_claim
+from hvgui.exchange.recording.recorder import RecordingWriter
+from hvgui.exchange.recording.source import ConnectionTrouble, ReadingOrigin, TroubleKind
 from hvgui.lab.messages.frames import FollowingStatus
 from hvgui.real_cluster.alerts.outbox import AlertOutbox
-from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.presence import announce_alerts, are_alerts_announced
 from hvgui.real_cluster.practice.practice import PracticeSource
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 
@@ -121,36 +122,35 @@ def test_ordered_end_sends_nothing_and_a_bad_line_keeps_its_exit_code(web: WebSe
 
 
 @pytest.mark.slow
-def test_follow_starts_beside_a_window_and_takes_its_recording_over(web: WebServer, monkeypatch, capsys) -> None:
+def test_follow_starts_beside_a_window_and_keeps_its_recording(web: WebServer, monkeypatch, capsys) -> None:
     Path("to.txt").write_text(web.address)
     recording = Path("a.hvrec")
-    window = [writer_lock(recording), Presence.of_window(recording).announce()]
     seen = []
 
-    def close_window_and_then_end(alerting: Alerting, status: FollowingStatus) -> None:
+    def note_and_end(alerting: Alerting, status: FollowingStatus) -> None:
         announce(alerting, status)
-        seen.append((status.recording, Presence.of_alerts(status).is_announced()))
-        if not window:
-            signal.raise_signal(signal.SIGTERM)
-        while window:
-            window.pop(0).release()
+        seen.append((status.recording, are_alerts_announced(status)))
+        signal.raise_signal(signal.SIGTERM)
 
     announce = Alerting.announce
-    monkeypatch.setattr(Alerting, "announce", close_window_and_then_end)
-    assert main(["follow", "--practice", "--seconds", "60", "--record", str(recording), *NOTIFY]) == 0
-    assert seen == [(None, True), (recording, True)]
-    assert "a window is recording" in capsys.readouterr().err
+    monkeypatch.setattr(Alerting, "announce", note_and_end)
+    claim = window_claim(recording)
+    with RecordingWriter.open(recording, ReadingOrigin("PRACTICE", is_practice=True)):
+        assert main(["follow", "--practice", "--record", str(recording), *NOTIFY]) == 0
+    claim.release()
+    assert seen == [(recording, True)]
+    assert "window is writing" in capsys.readouterr().err
     assert web.posts == []
 
 
 def test_presence_ends_with_its_lock_and_looking_blocks_nobody() -> None:
-    presence = Presence("a test")
-    locks = [presence.announce(), presence.announce()]
+    status = FollowingStatus("A", is_practice=False)
+    locks = [announce_alerts(status), announce_alerts(status)]
     for lock in locks:
-        assert presence.is_announced()
-        assert not Presence("another").is_announced()
+        assert are_alerts_announced(status)
+        assert not are_alerts_announced(FollowingStatus("B", is_practice=False))
         lock.release()
-    assert not presence.is_announced()
+    assert not are_alerts_announced(status)
 
 
 def test_follow_says_once_that_its_alerts_can_not_be_kept(web: WebServer) -> None:

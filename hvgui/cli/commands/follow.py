@@ -7,7 +7,7 @@ import signal
 import textwrap
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import wait
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -32,7 +32,6 @@ lazy from hvgui.cli.files import check_output
 lazy from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
 lazy from hvgui.exchange.inventory.collector import checked_name
 lazy from hvgui.exchange.inventory.format.powershell_json import InventoryError
-lazy from hvgui.real_cluster.alerts.presence import Presence
 lazy from hvgui.real_cluster.following.console_output import event_lines, first_lines, reading_for_programs
 lazy from hvgui.real_cluster.following.session import FollowedSession
 lazy from hvgui.real_cluster.powershell.source import PowerShellSource
@@ -129,38 +128,13 @@ def _follow(options: argparse.Namespace, alerting: Alerting | None) -> int:
         raise BadInputError("--risks only applies to alerts. Add --notify, or leave it out.")
     seconds = math.inf if options.seconds is None else options.seconds
     with _deferred_signals() as signals:
-        if alerting is None:
-            with closing(_Following(source_of(options.cluster), options.record, as_json=options.json)) as following:
-                following.run(seconds, signals)
-        else:
-            following = _follow_with_alerts(options, alerting, seconds, signals)
+        with closing(_Following(source_of(options.cluster), options.record, as_json=options.json)) as following:
+            if alerting is not None:
+                following.send_alerts(alerting, options.risks)
+            following.run(seconds, signals)
+        if alerting is not None:
             alerting.deliver_the_rest()
         return INTERRUPTED if signal.SIGINT in signals else following.exit_code()
-
-
-def _follow_with_alerts(
-    options: argparse.Namespace, alerting: Alerting, seconds: float, signals: list[int]
-) -> _Following:
-    """A window that writes the same recording mustn't stop the alerts. They go on without it, until it's free."""
-
-    def is_window_recording() -> bool:
-        return options.record is not None and Presence.of_window(options.record).is_announced()
-
-    while True:
-        is_lent = is_window_recording()
-        if is_lent:
-            print_error(f"a window is recording to {options.record}. This command takes over when that has ended.")
-        recording = None if is_lent else options.record
-        with closing(_Following(source_of(options.cluster), recording, as_json=options.json)) as following:
-            following.send_alerts(alerting, options.risks)
-            try:
-                seconds = following.run(seconds, signals, is_window_recording if is_lent else lambda: True)
-            except BadInputError:
-                if is_lent or not is_window_recording():
-                    raise
-                continue  # The window was opened while this command connected.
-        if signals or seconds <= 0:
-            return following
 
 
 def _check_connection(options: argparse.Namespace) -> int:
@@ -228,7 +202,7 @@ class _Following:
         self._is_partial = False
         self._printed_progress = ""
         self._troubles: queue.SimpleQueue[str] = queue.SimpleQueue()
-        self._session = FollowedSession(source, recording, listener=self._on_update)
+        self._session = FollowedSession(source, recording, listener=self._on_update, lends=True)
         self._session.board.on_trouble = self._troubles.put
         self._alerting: Alerting | None = None
 
@@ -237,23 +211,19 @@ class _Following:
         alerting.watch(self._session, read_risks(risks_lab))
         self._alerting = alerting
 
-    def run(self, seconds: float, signals: list[int], goes_on: Callable[[], bool] = lambda: True) -> float:
-        """Connect, and print until `seconds` after the first reading, or until `signals` has an entry.
-
-        `goes_on` can end it earlier. Returns the seconds that are left.
-        """
+    def run(self, seconds: float, signals: list[int]) -> None:
+        """Connect, and print until `seconds` after the first reading, or until `signals` has an entry."""
         self._connect(signals)
         if self._alerting is not None:
             self._alerting.announce(self._session.following)
         end = time.monotonic() + seconds
-        while not signals and (left_seconds := end - time.monotonic()) > 0 and goes_on():
+        while not signals and (left_seconds := end - time.monotonic()) > 0:
             self._print_next(min(_POLL_SECONDS, left_seconds))
         while not signals and self._awaits_first_settings():
             self._print_next(_POLL_SECONDS)
         self.close()
         while self._print_next(0.0):
             pass
-        return end - time.monotonic()
 
     def _awaits_first_settings(self) -> bool:
         # A recording without the settings would be of little use, so it's never cut short of them.

@@ -161,7 +161,11 @@ class Follower:
         """Start from the last state in a recording, so that the changes since then get events."""
         self.known = known
         self.recorded_states = known.states
-        self._configuration_watch.changes(imported, 0)
+        self.compare_settings_with(imported)
+
+    def compare_settings_with(self, recorded: ClusterRecord) -> None:
+        """Have the next full reading compared with the last one in a recording."""
+        self._configuration_watch.changes(recorded, 0)
 
     def on_full_reading(self, imported: ClusterRecord, time_ms: int, extent: ReadingExtent | None = None) -> None:
         """Use a new configuration from the next light reading on.

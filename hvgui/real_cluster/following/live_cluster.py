@@ -3,6 +3,7 @@
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -11,6 +12,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.gaps import ReportedFault
 from hvgui.cluster.records.tasks import EndedTask
+from hvgui.cluster.results.watched_night import WatchedNight
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recording import Recording
@@ -37,6 +39,8 @@ from hvgui.real_cluster.following.session_recorder import SessionRecorder
 from hvgui.real_cluster.following.session_thread import SessionThread
 from hvgui.real_cluster.following.status_board import StatusBoard
 
+LENT = "A window is writing the recording. This command goes on, and takes it back when that has ended."
+
 
 class LiveCluster(Present):
     """A cluster whose readings keep coming. It belongs to the session's thread, and knows nothing of the window."""
@@ -47,22 +51,22 @@ class LiveCluster(Present):
         self,
         source: ReadingSource,
         recorder: SessionRecorder,
+        path: Path | None,
         board: StatusBoard,
         past: PastReader,
         thread: SessionThread,
         first: FullReading,
         jump_ms: int,
     ) -> None:
-        """Set up the recording, the clocks, and then the follower. Pass `first` to `on_first_reading` afterward.
+        """Set up the past, the clocks, and then the follower. Pass `first` to `on_first_reading` afterward.
 
-        `jump_ms`: by how much the computer's clock has been set since connecting began.
+        `path`: the recorder's file. `jump_ms`: by how much the computer's clock has been set since connecting began.
         """
         self.source = source
         self._recorder = recorder
         self._board = board
         self._past = past
         origin = source.origin
-        path = recorder.open(origin, first)
         if path is None:
             self._show_recorder_status()
             recorded = RecordedSoFar(ClockHistory.constant(origin.utc_offset_minutes), FollowedLogs())
@@ -72,6 +76,8 @@ class LiveCluster(Present):
             with Recording.open(path) as recording:
                 recorded = RecordedSoFar.of(recording, path)
                 end_ms = recording.end_ms
+            if recorder.is_lent:  # The window keeps adding to it, which isn't a clock that was set back.
+                end_ms = min(end_ms, first.time_ms - recorded.clocks.latest.ahead_ms)
         if isinstance(source, LogSource):
             source.read_logs_after(recorded.logs.excerpts())
 
@@ -87,7 +93,9 @@ class LiveCluster(Present):
         self.follower.source_reads_new_vms = isinstance(source, VmSource)
         self.follower.past = self._live_past = LivePast(self.window_clock.midnight_ms)
         self.calibration = LiveCalibration(self.follower, thread.calculate)
-        self.night = NightWatch(recorded.last_night, self.follower, source, board, recorder.add_all)
+        self.night = self._watch_of(None if recorder.is_lent else recorded.last_night)
+        self._known_step_count = 0
+        """How many records of steps the recording had when it was last looked at."""
         self._contact = ConnectionTimeout()
         self._events: deque[Event] = deque(maxlen=KEPT_EVENTS)
         self._ended_tasks: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
@@ -103,6 +111,8 @@ class LiveCluster(Present):
             return
         self.follower.continue_from(*self._past.ask(RecordedPast.last_known).result())
         self._read_past(self._live_past.continue_from)
+        if self._recorder.is_lent:
+            self._begin_lending()
         self._apply_full_reading(full)
         events, ended = self.follower.add_recorded(self._past.ask(RecordedPast.latest_happenings).result())
         self._events.extend(events)
@@ -126,6 +136,8 @@ class LiveCluster(Present):
                 self._recorder.add_logs(self.logs.add(logs))
             case LightReading():
                 reading = clock.convert_light(message)
+                if self._recorder.is_lent:
+                    self._take_back(reading.time_ms)
                 self._record_clock_changes()
                 return self._apply_light_reading(reading, is_real=True)
         return None
@@ -177,6 +189,8 @@ class LiveCluster(Present):
             return None
         follower.accepted_risks = self.risks.read()
         update = follower.on_light_reading(reading)
+        if self._recorder.is_lent and update.happenings:
+            self._read_steps_of_window()
         if is_real:
             self._contact.on_reading(reading.time_ms)
             if self.incidents is not None:
@@ -208,6 +222,43 @@ class LiveCluster(Present):
             self._recorder.add_all(settings)
         self._board.change(about_clock=self.recording_clock.remark)
 
+    # While a window writes the recording, this goes on with its past and its risks
+
+    def lend_if_claimed(self) -> None:
+        """Leave the recording to a window that waits for it."""
+        if self._recorder.has_to_lend:
+            self._recorder.add_logs(self.logs.pop_unrecorded())
+            self._begin_lending()
+            self._recorder.lend()
+
+    def _begin_lending(self) -> None:
+        self._known_step_count = len(self._past.steps())
+        self.night = self._watch_of(None)  # The window watches it, and sends its alarms.
+        self._board.notice = LENT
+
+    def _take_back(self, poll_ms: int) -> None:
+        if not self._recorder.take_back(self.source.origin, poll_ms):
+            return
+        self._board.notice = self._recorder.notice
+        self._past.ask(RecordedPast.close).result()  # The file may have been replaced meanwhile.
+        self._read_steps_of_window()
+        self.night = self._watch_of(next(reversed(self._past.ask(lambda past: past.recording.nights()).result()), None))
+        # The recording has to get the changes since the window's last reading, and no others.
+        _, recorded = self._past.ask(RecordedPast.last_known).result()
+        self.follower.compare_settings_with(recorded)
+        self.source.read_fully()
+
+    def _read_steps_of_window(self) -> None:
+        """A VM that a step has stopped isn't one that should run."""
+        with suppress(LabError):
+            steps = self._past.steps()
+            for step in steps[self._known_step_count :]:
+                self._note_step(step)
+            self._known_step_count = len(steps)
+
+    def _watch_of(self, night: WatchedNight | None) -> NightWatch:
+        return NightWatch(night, self.follower, self.source, self._board, self._recorder.add_all)
+
     # The steps that are carried out on the cluster
 
     def read_vm(self, node: str, vm: str = "", name: str = "") -> None:
@@ -220,14 +271,17 @@ class LiveCluster(Present):
 
     def record_step(self, record: StepRecord) -> str:
         """Record a step, and return why that has failed, or an empty string."""
-        if self.incidents is not None:
-            self.incidents.on_step(record)
-        self.calibration.on_step(record)
-        self._live_past.add_step(record)
+        self._note_step(record)
         if not self._recorder.is_open:
             return self._recorder.why_not_recording or f"{self.name} isn't being recorded."
         self._recorder.add(record)
         return self._recorder.why_not_recording
+
+    def _note_step(self, record: StepRecord) -> None:
+        if self.incidents is not None:
+            self.incidents.on_step(record)
+        self.calibration.on_step(record)
+        self._live_past.add_step(record)
 
     # The present
 

@@ -115,6 +115,7 @@ class RecordedPast:
         return RecordedSpan(gaps, tuple(map(narrator.event, self.recording.happenings(from_ms, to_ms, _MAX_MARKS))))
 
     def close(self) -> None:
-        """Close the recording."""
+        """Close the recording. The next question opens it again."""
         if self._opened is not None:
             self._opened.close()
+            self._opened = None

@@ -31,6 +31,7 @@ from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.access_errors import is_surely_this_computer
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.locks import HeldByReportError
+from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ClockSet, Connecting, ReadingSource, SourceMessage
 from hvgui.lab.forecasts.forecast_pool import Work
 from hvgui.lab.health.recorded_changes import RecordedChange, changes_in
@@ -59,6 +60,8 @@ from hvgui.real_cluster.following.window_feed import ShownState, WindowFeed
 from hvgui.requests.health.risks import AcceptRisk
 
 WAITING_FOR_REPORT = "Waiting for a report that is using the recording"
+_CLOCKS_APART_MS = 10_000
+"""Each program has a steady clock of its own, and these drift."""
 
 
 @dataclass
@@ -83,11 +86,13 @@ class FollowedSession(ClusterSession):
         *,
         listener: Callable[[Update], object] | None = None,
         is_of_report: bool = False,
+        lends: bool = False,
     ) -> None:
         """Follow a source and record it. Without a source, the recording is only shown.
 
         Connecting fails if a `recording` that is given as a path can't be written. `listener` gets each update on the
         session's thread, instead of frames for a window. `is_of_report`: the caller holds the `report_lock`.
+        `lends`: a window may write the recording instead, whose place is a function.
         """
         name = source.origin.cluster if source is not None else ""
         path = recording if isinstance(recording, Path) else Path(name)
@@ -117,7 +122,7 @@ class FollowedSession(ClusterSession):
         self.thread = SessionThread(self.board.run_guarded, self._tick, self._end)
         self.window = WindowFeed(self._outbox, name)
         self.past = PastReader(self.board)
-        self._recorder = SessionRecorder(recording, is_of_report=is_of_report)
+        self._recorder = SessionRecorder(recording, is_of_report=is_of_report, lends=lends)
         self._simulation = MomentSimulation()
         self._look_requests = NewestOnly()
         self._stage: _Unread | Present = _Unread()
@@ -158,7 +163,7 @@ class FollowedSession(ClusterSession):
             return  # Connecting has failed or was canceled.
         stage = self._stage
         if isinstance(message, LightReading) and message.time_ms < self._waited_until_ms:
-            return  # The report has recorded that time.
+            return  # Another program has recorded that time.
         if isinstance(message, Connecting) and isinstance(stage, _Unread) and stage.progress is not None:
             stage.progress = message
         elif isinstance(message, StatusMessage):
@@ -178,21 +183,22 @@ class FollowedSession(ClusterSession):
     def _go_live(self, source: ReadingSource, stage: _Unread) -> None:
         """Open the recording and apply the readings so far. While a report uses it, each new reading tries again."""
         first, *later = stage.full_readings
-        if stage.progress is not None:
-            # The recording now ends after these readings, which would look like a clock that was set back.
-            self._waited_until_ms = source.now_ms()
-            first = replace(first, time_ms=self._waited_until_ms)
-            stage.newest_reading = None
         try:
-            live = LiveCluster(source, self._recorder, self.board, self.past, self.thread, first, stage.jump_ms)
+            path = self._recorder.open(source.origin, first)
         except HeldByReportError:
             status = self.following
             stage.progress = stage.progress or Connecting(status.progress_text, status.progress_fraction)
             self.board.on_message(Connecting(WAITING_FOR_REPORT))
-            self._waited_until_ms = 0
             return
         if stage.progress is not None:
             self.board.on_message(stage.progress)
+        if path is not None and _was_written_since(path, first.time_ms, source):
+            # The recording now ends after these readings, which would look like a clock that was set back.
+            self._waited_until_ms = source.now_ms()
+            first = replace(first, time_ms=self._waited_until_ms)
+            if stage.newest_reading is not None and stage.newest_reading.time_ms < self._waited_until_ms:
+                stage.newest_reading = None
+        live = LiveCluster(source, self._recorder, path, self.board, self.past, self.thread, first, stage.jump_ms)
         self._enter(live)
         live.on_first_reading(first)
         for full in later:
@@ -228,6 +234,8 @@ class FollowedSession(ClusterSession):
         live.calibration.after_light_reading()
 
     def _tick(self) -> None:
+        if isinstance(self._stage, LiveCluster):
+            self.board.run_guarded(self._stage.lend_if_claimed)
         self.board.run_guarded(self._update_incidents)
         self.board.run_guarded(self._advance_clock)
         self.board.run_guarded(self.on_tick)
@@ -426,3 +434,10 @@ class FollowedSession(ClusterSession):
         record, shown_ns = self.window.shown
         until_ns = min(to_ns, shown_ns)
         return self.past.ask(lambda past: recorded_loads.memory_by_vm(past, record, node, from_ns, until_ns))
+
+
+def _was_written_since(path: Path, began_ms: int, source: ReadingSource) -> bool:
+    """Return whether another program has added to a recording while this one connected. Raises RecordingError."""
+    with Recording.open(path) as recording:
+        end_ms = recording.clock_history().computer_ms(recording.end_ms)
+    return began_ms < end_ms <= source.now_ms() + _CLOCKS_APART_MS

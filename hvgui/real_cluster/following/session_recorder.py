@@ -1,31 +1,45 @@
-"""Decides where a followed cluster is recorded, and stops if its name begins to lead to another cluster."""
+"""Decides where a followed cluster is recorded and who writes, and stops if its name leads to another cluster."""
 
+import time
 from collections.abc import Callable, Iterable
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from pathlib import Path
 
+from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.file_choice import own_file
+from hvgui.exchange.recording.file_choice import other_cluster_in, own_file
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.live_readings import FullReading, LogReading
-from hvgui.exchange.recording.locks import HeldByReportError, report_lock
+from hvgui.exchange.recording.locks import HeldByReportError, has_writer, is_claimed, report_lock, window_claim
 from hvgui.exchange.recording.recorder import Recorded, RecordingWriter
+from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 
 RecordingPlace = Callable[[ReadingOrigin], Path]
-"""Returns where to record a cluster. It's a function because the cluster's name is only known after a reading."""
+"""Returns where a window records a cluster. The cluster's name is only known after a reading."""
+
+_LENDER_PATIENCE_SECONDS = 20.0
+"""`hvgui follow` looks for a claim every second, unless it's busy with a large reading."""
+_LOOK_SECONDS = 0.1
+_LONGEST_OVERLAP_MS = 120_000
+"""By this much, the polls of two programs may differ. A recording that ends later has a wrong clock."""
 
 
 class SessionRecorder:
-    """The recording of one session. While none is open, it ignores what is added."""
+    """The recording of one session. While none is open, or a window writes it, this ignores what is added."""
 
-    def __init__(self, place: Path | RecordingPlace | None, *, is_of_report: bool = False) -> None:
-        """`is_of_report`: the caller holds the recording's `report_lock`."""
+    def __init__(self, place: Path | RecordingPlace | None, *, is_of_report: bool = False, lends: bool = False) -> None:
+        """`is_of_report`: the caller holds the recording's `report_lock`. `lends`: a window may write it instead."""
         self.is_of_report = is_of_report
+        self.is_lent = False
+        self._lends = lends
         self._place = place
         self._writer: RecordingWriter | None = None
+        self._claim: FileLock | None = None
         self._identity: ClusterIdentity | None = None
         self._why_not_open = ""
+        self._lent_logs: list[LogReading] = []
+        """The window may not have read these before it ends. A recording joins logs that it gets twice."""
         self.notice = ""
         """A message for the user if the file had to be converted or repaired."""
 
@@ -51,26 +65,85 @@ class SessionRecorder:
         place = self._place
         if place is None:
             return None
-        path = place if isinstance(place, Path) else own_file(place(origin), origin, self._identity)
+        if isinstance(place, Path):
+            self.is_lent = self._lends and self._is_written_by_window(place, origin)
+            if not self.is_lent:
+                self._open_writer(place, origin)
+            return place
+        path = own_file(place(origin), origin, self._identity)
         try:
-            with nullcontext() if self.is_of_report else report_lock(path):
-                self._writer = RecordingWriter.open(path, origin, identity=self._identity)
+            self._borrow(path)
+            self._open_writer(path, origin)
+        except HeldByReportError:
+            raise
         except RecordingError as error:
-            if isinstance(place, Path) or isinstance(error, HeldByReportError):
-                raise
             self._why_not_open = str(error)
+            self.close()
             return None
-        self.notice = self._writer.notice
         return path
+
+    def _open_writer(self, path: Path, origin: ReadingOrigin) -> None:
+        with nullcontext() if self.is_of_report else report_lock(path):
+            self._writer = RecordingWriter.open(path, origin, identity=self._identity)
+        self.notice = self._writer.notice
+
+    def _borrow(self, path: Path) -> None:
+        """Claim the recording for the window, and give its writer time to let go."""
+        self._claim = self._claim or window_claim(path)
+        end_seconds = time.monotonic() + _LENDER_PATIENCE_SECONDS
+        while self._claim is not None and _is_written(path) and time.monotonic() < end_seconds:
+            time.sleep(_LOOK_SECONDS)
+
+    def _is_written_by_window(self, path: Path, origin: ReadingOrigin) -> bool:
+        if not is_claimed(path):
+            return False
+        if not _is_written(path):
+            raise HeldByReportError(f"A window is opening {path.name}.")
+        with Recording.open(path) as recording:
+            # The writer then refuses the file, and says why.
+            return not other_cluster_in(recording, origin, self._identity)
+
+    @property
+    def has_to_lend(self) -> bool:
+        """Return whether a window waits for the recording."""
+        return self._lends and self._writer is not None and is_claimed(self._writer.path)
+
+    def lend(self) -> None:
+        """Leave the writing to a window."""
+        self.close()
+        self._writer = None
+        self.is_lent = True
+
+    def take_back(self, origin: ReadingOrigin, poll_ms: int) -> bool:
+        """Continue a lent recording with a poll if the window has gone, and return whether it does."""
+        path = self._place
+        if not isinstance(path, Path) or is_claimed(path):
+            return False
+        try:
+            with suppress(RecordingError), Recording.open(path) as recording:  # The writer creates or repairs it.
+                if 0 <= recording.end_ms - poll_ms <= _LONGEST_OVERLAP_MS:
+                    return False
+            self._open_writer(path, origin)
+        except HeldByReportError:
+            return False
+        except RecordingError as error:
+            self._why_not_open = str(error)  # The next poll tries again.
+            return False
+        self._why_not_open = ""
+        self.is_lent = False
+        self.add_all(self._lent_logs)
+        self._lent_logs.clear()
+        return True
 
     def close_if_other_cluster(self, name: str, reading: FullReading) -> bool:
         """Stop recording if a reading is of another cluster, as after a change of the VPN. Return whether it was."""
-        if self._writer is None or self._identity is None:
+        if not (self.is_open or self.is_lent) or self._identity is None:
             return False
         identity = ClusterIdentity.of(reading)
         if difference := identity.difference_from(self._identity):
-            self._writer.close()
+            self.close()
             self._writer = None
+            self.is_lent = False
             self._why_not_open = f"The name {name} now leads to another cluster, {difference}. Connect again."
             return True
         if not self._identity.id and reading.extent is None:
@@ -84,7 +157,9 @@ class SessionRecorder:
 
     def add_logs(self, reading: LogReading) -> None:
         """Record a reading of logs, unless it's empty."""
-        if reading.excerpts:
+        if reading.excerpts and self.is_lent:
+            self._lent_logs.append(reading)
+        elif reading.excerpts:
             self.add(reading)
 
     def add_all(self, recorded: Iterable[Recorded]) -> None:
@@ -96,3 +171,11 @@ class SessionRecorder:
         """Write what is still waiting, and release the file."""
         if self._writer is not None:
             self._writer.close()
+        if self._claim is not None:
+            self._claim.release()
+
+
+def _is_written(path: Path) -> bool:
+    """Raises HeldByReportError."""
+    with report_lock(path):
+        return has_writer(path)

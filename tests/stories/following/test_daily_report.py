@@ -11,7 +11,7 @@ from hvgui.exchange.delivery.mail_account import Encryption
 from hvgui.exchange.delivery.recipients import recipients_of
 from hvgui.gui.shell.following.daily_report_dialog import DailyReportDialog, addresses_path
 from hvgui.gui.shell.following.mail_form import MailForm
-from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.presence import announce_alerts
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from tests.harness.powershell.checker import literals
 from tests.harness.real_cluster.followed_window import FollowedWindow
@@ -109,15 +109,10 @@ def test_window_sends_alerts_if_asked_unless_follow_does(qtbot: QtBot, follow: F
         dialog.addresses.setPlainText(mail.address)
         dialog.save_button.click()
         crash_and_return(0, dialog.sends_alerts.control.click)
-        of_follow = Presence.of_alerts(followed.session.following).announce()
+        of_follow = announce_alerts(followed.session.following)
         crash_and_return(1, of_follow.release)
         qtbot.waitUntil(lambda: len(mail.mails) >= 2)
     assert [subject.partition(": ")[2] for subject in mail.subjects] == ["HV01 is back", "HV02 is back"]
-    recording = Presence.of_window(followed.session.following.recording)
-    assert recording.is_announced()
-    dialog.reject()
-    run_command(followed.app, "file.close")
-    qtbot.waitUntil(lambda: not recording.is_announced())
 
 
 def test_cluster_that_is_cut_off_has_no_verdict(qtbot: QtBot, follow: Follow) -> None:

@@ -5,7 +5,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.delivery.addresses import save_addresses
 from hvgui.gui.shell.following.sent_alerts import SentAlerts, addresses_path, remember_sending
-from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.presence import announce_alerts
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from tests.harness.real_cluster.own_servers import MailServer
 from tests.stories.following.test_patch_night import Follow, Night
@@ -19,7 +19,7 @@ def test_each_turn_is_sent_once(qtbot: QtBot, follow: Follow) -> None:
     first, second, _ = night.names
     night.until_it_says(f"Drain {first}")
     status = followed.session.following
-    of_follow = Presence.of_alerts(status).announce()
+    of_follow = announce_alerts(status)
     with MailServer().running() as mail:
         save_addresses(mail.address, addresses_path(status.recording))
         remember_sending(status.recording, True)

@@ -9,7 +9,7 @@ from PySide6.QtCore import QObject
 
 from hvgui.exchange.delivery.message import Message
 from hvgui.gui.style.settings import remember, remembered_flag
-from hvgui.real_cluster.alerts.presence import Presence
+from hvgui.real_cluster.alerts.presence import are_alerts_announced
 from hvgui.real_cluster.alerts.session_alerts import dated_time, name_in_subjects, named
 from hvgui.real_cluster.alerts.window_outbox import WindowOutbox
 from hvgui.real_cluster.following.session import FollowedSession
@@ -42,13 +42,12 @@ class SentAlerts(QObject):
         self._session = session
         self._recording = recording
         self._outbox: WindowOutbox | None = None
-        self._presence = Presence.of_window(recording).announce()
         self.follow_settings()
 
     def follow_settings(self) -> None:
         """Begin or end sending, or read the addresses again."""
         if not sends_alerts(self._recording):
-            self._end_sending()
+            self.close()
         elif self._outbox is not None:
             self._outbox.read_addresses()
         else:
@@ -57,7 +56,7 @@ class SentAlerts(QObject):
 
     def send_alerts(self, messages: Sequence[Message], now_ns: int) -> None:
         """Send alerts, unless `hvgui follow` does that for this cluster."""
-        if self._outbox is not None and messages and not Presence.of_alerts(self._session.following).is_announced():
+        if self._outbox is not None and messages and not are_alerts_announced(self._session.following):
             self.send(messages, now_ns)
 
     def send(self, messages: Sequence[Message], now_ns: int) -> None:
@@ -77,12 +76,7 @@ class SentAlerts(QObject):
         return troubles
 
     def close(self) -> None:
-        """End sending, and leave the recording to `hvgui follow`."""
-        self._end_sending()
-        if self._presence is not None:
-            self._presence.release()
-
-    def _end_sending(self) -> None:
+        """End sending."""
         if self._outbox is not None:
             self._outbox.close()
             self._outbox = None
