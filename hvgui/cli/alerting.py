@@ -101,7 +101,7 @@ class Alerting:
         """Return how the deliveries have gone."""
         if self._mistakes:
             return BAD_INPUT
-        return FAILURE if self._outbox.has_waiting else SUCCESS
+        return FAILURE if self._outbox.has_undelivered else SUCCESS
 
     def _print_troubles(self) -> None:
         while not self._troubles.empty():

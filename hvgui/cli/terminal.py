@@ -9,6 +9,7 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Protocol
+lazy import ctypes
 lazy import json
 
 lazy import msgspec
@@ -55,6 +56,16 @@ def print_lines(lines: Iterable[str]) -> None:
     """Print several lines."""
     for line in lines:
         print_line(line)
+
+
+def is_attended() -> bool:
+    """Return whether somebody may be waiting at a terminal."""
+    if sys.platform == "win32":
+        # A scheduled task has a console too, but in session 0, which has no desktop.
+        session = ctypes.c_ulong()
+        if ctypes.windll.kernel32.ProcessIdToSessionId(os.getpid(), ctypes.byref(session)) and not session.value:
+            return False
+    return sys.stderr.isatty()
 
 
 def print_error(text: str) -> None:

@@ -32,6 +32,7 @@ NOTIFY = ("--notify", "to.txt")
 def web(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[WebServer]:
     monkeypatch.setenv("no_proxy", HOST)
     monkeypatch.setattr("apprise.NotifyBase.request_rate_per_sec", 0)
+    monkeypatch.setattr(report, "RETRY_SECONDS", ())
     monkeypatch.chdir(tmp_path)
     with WebServer().running() as server:
         Path("to.txt").write_text(f"nonsense\n{server.address}\n")

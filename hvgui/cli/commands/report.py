@@ -6,8 +6,6 @@ import textwrap
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack
-from datetime import datetime
-from itertools import count
 from pathlib import Path
 
 from hvgui.cli.commands.follow import check_recording, source_of
@@ -28,6 +26,7 @@ from hvgui.cli.terminal import (
     SUCCESS,
     BadInputError,
     flush,
+    is_attended,
     print_error,
     print_json,
     print_lines,
@@ -35,8 +34,9 @@ from hvgui.cli.terminal import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.building.sample_catalog import sample_named
-from hvgui.exchange.delivery.backlog import Addressee, for_each_at_once
+from hvgui.exchange.delivery.backlog import Addressee
 from hvgui.exchange.delivery.message import Message
+from hvgui.exchange.delivery.queues import deliver_to_all
 from hvgui.exchange.files.cluster_privacy import privacy_of_cluster
 from hvgui.exchange.files.file_status import why_not_a_file
 from hvgui.exchange.files.permissions import Privacy
@@ -47,12 +47,15 @@ from hvgui.exchange.reports.daily_report import body_lines, daily_html, for_prog
 from hvgui.lab.daily.mailing import Mailing
 from hvgui.lab.daily.morning import Morning, UnreadMorning, morning_of
 from hvgui.lab.daily.risks import LabRisks
+from hvgui.lab.daily.told import reported_path
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.inventory_source import record_inventory
 from hvgui.real_cluster.following.one_reading import todays_reading
 
 _FILE_SUFFIXES = (".json", ".hvrec", ".hvlab", ".toml")
 _LOCK_SECONDS = 0.5
+RETRY_SECONDS: Sequence[float] = (20, 60, 120, 240, 420, 660, 900)
+"""When a passing failure is tried again, counted from the first try."""
 
 
 def add_report_arguments(parser: argparse.ArgumentParser) -> None:
@@ -115,26 +118,38 @@ def _send_stop(cluster: str, cause: str, recipients: Sequence[Addressee]) -> Non
     """Nobody reads a scheduled task's errors, and with --only-news, silence means that all is well."""
     lines = (cause, "Until that is mended, a morning without a report doesn't mean that all is well.")
     message = Message(f"{cluster}: The report has failed", lines, Rating.BAD)
-    for failure in filter(None, for_each_at_once(recipients, lambda recipient: recipient.deliver(message))):
+    for failure in deliver_to_all(recipients, lambda recipient: recipient.deliver(message), _retry_seconds()):
         print_error(failure)
+
+
+def _retry_seconds() -> Sequence[float]:
+    """Whoever sits at a terminal rather hears of a failure at once."""
+    return () if is_attended() else RETRY_SECONDS
 
 
 def _report(options: argparse.Namespace, recipients: Sequence[Addressee]) -> int:
     _check_options(options)
     risks = read_risks(options.risks)
+    is_recorded = options.record is not None
     with ExitStack() as locks:
-        if options.record is not None:
-            _wait_for_lock(options.record, locks)
-        mailing = Mailing(recipients, options.record, kept_path(options, "undelivered") if recipients else None)
-        morning, now_ms = _read(options, risks)
-        report, undelivered, why_unsaved = mailing.tell(morning, now_ms, only_news=options.only_news)
+        # Another report has to wait until this one has sent, but the window only while it reads.
+        if is_recorded:
+            _wait_for_lock(reported_path(options.record), locks)
+        with ExitStack() as while_reading:
+            if is_recorded:
+                _wait_for_lock(options.record, while_reading)
+            morning, now_ms = _read(options, risks)
+        path = kept_path(options, "reported") if is_recorded or recipients else None
+        report, undelivered, why_unsaved = Mailing(recipients, path, now_ms, is_recorded=is_recorded).tell(
+            morning, only_news=options.only_news, retry_seconds=_retry_seconds() if recipients else ()
+        )
     troubles = list(filter(None, dict.fromkeys((*undelivered, *mistakes_among(recipients), why_unsaved))))
     privacy = privacy_of_cluster(morning.cluster) if isinstance(morning, Morning) else Privacy.PRIVATE
     for trouble in troubles:
         print_error(trouble)
-    page = options.html or (_unused_page(options.record or options.notify) if undelivered else None)
+    page = options.html or (kept_path(options, "undelivered.html") if undelivered else None)
     if page is not None:
-        write_outputs({page: daily_html(report).encode()}, privacy, overwrite=options.force)
+        write_outputs({page: daily_html(report).encode()}, privacy, overwrite=options.force or not options.html)
     if undelivered:
         print_error(f"The report was kept as {page}.")
     if options.json:
@@ -218,9 +233,3 @@ def _read(options: argparse.Namespace, risks: LabRisks | None) -> tuple[Morning 
                 return (check(str(reading)) if isinstance(reading, Path) else reading), source.now_ms()
         except (LabError, InventoryError) as error:
             raise BadInputError(str(error)) from None
-
-
-def _unused_page(beside: Path) -> Path:
-    stem = f"{beside.stem}-{datetime.now().astimezone():%Y-%m-%d}"
-    paths = (beside.with_name(f"{stem}.html" if number == 1 else f"{stem} ({number}).html") for number in count(1))
-    return next(path for path in paths if not os.path.lexists(path))

@@ -1,5 +1,6 @@
 """The file of addresses: one on each line, and comments after `#`. They hold secrets, so no error quotes one."""
 
+import re
 from pathlib import Path
 
 from hvgui.exchange.files.atomic_write import write_text_atomically
@@ -9,6 +10,11 @@ from hvgui.exchange.files.text_encoding import DamagedTextError, decode_text
 
 EXAMPLE = "mailto://relay.example.com?from=hvgui@example.com&to=admins@example.com"
 _MAX_BYTES = 100_000
+_MAIL = re.compile(r"mailtos?://", re.IGNORECASE)
+_MAIL_PASSWORD = re.compile(r"[^:/?]*:((?:(?![?&](?:from|to|cc|bcc|user)=).)+)@(?=[\w.:\[\]-]+(?:[/?]|$))")
+"""It ends at the last @ before the mailboxes, so that one with an unescaped sign is covered too."""
+_MAIL_OPTION = re.compile(r"[?&](?!(?:from|to|cc|bcc|reply|name|user|mode|smtp)=)[^=&]*=([^&]+)", re.IGNORECASE)
+_SERVER_NAME = re.compile(r"[a-z0-9-]+(\.[a-z0-9-]+)+(:\d+)?([/?]|$)")
 
 
 class AddressError(Exception):
@@ -43,3 +49,18 @@ def numbered_addresses(text: str) -> list[tuple[int, str]]:
     """Return each address with the number of its line."""
     lines = enumerate((line.strip() for line in text.splitlines()), start=1)
     return [(number, line) for number, line in lines if line and not line.startswith("#")]
+
+
+def secret_spans(line: str) -> list[tuple[int, int]]:
+    """Return where a line may have secrets. Services put tokens anywhere, so only what is known to be none is left."""
+    before, separator, _ = line.partition("://")
+    if not separator:
+        return []
+    start = len(before + separator)
+    if not _MAIL.search(before + separator):
+        server = _SERVER_NAME.match(line, start)
+        start = server.end() if server else start
+        return [(start, len(line))] if start < len(line) else []
+    password = _MAIL_PASSWORD.match(line, start)
+    options = _MAIL_OPTION.finditer(line, password.end() if password else start)
+    return [found.span(1) for found in (password, *options) if found]

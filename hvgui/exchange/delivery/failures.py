@@ -1,14 +1,46 @@
 """Says why a delivery has failed. Errors and servers may quote a secret, so only their kinds and numbers are used."""
 
+import enum
 import smtplib
 import socket
 import ssl
 from collections.abc import Iterator
 from http import HTTPStatus
+from typing import NamedTuple
 
-_BUSY_CODES = (421, 432)
+
+class FailureKind(enum.Enum):
+    """What may help after a delivery has failed."""
+
+    PASSING = enum.auto()
+    """Another try."""
+    REJECTED = enum.auto()
+    """Another message, because the server objects to this one's content."""
+    LOGIN = enum.auto()
+    """Another password. Further tries could lock the account."""
+    LASTING = enum.auto()
+    """A correction of the address or of the server."""
+
+
+class Undelivered(NamedTuple):
+    """Why a message wasn't taken."""
+
+    why: str
+    kind: FailureKind = FailureKind.LASTING
+
+
+_PASSING_CODES = range(400, 500)
 _LOGIN_NEEDED_CODE = 530
+_TOO_LARGE_CODE = 552
+_PASSING_STATUSES = (HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS, *range(500, 600))
+_REJECTING_STATUSES = (HTTPStatus.BAD_REQUEST, HTTPStatus.CONTENT_TOO_LARGE, HTTPStatus.UNPROCESSABLE_CONTENT)
 _UNKNOWN = "its service hasn't taken the message. Check the address and its token"
+_KINDS: dict[type[BaseException], FailureKind] = {
+    **dict.fromkeys((TimeoutError, socket.gaierror, smtplib.SMTPServerDisconnected, OSError), FailureKind.PASSING),
+    smtplib.SMTPAuthenticationError: FailureKind.LOGIN,
+    smtplib.SMTPDataError: FailureKind.REJECTED,
+}
+"""The others of `_REASONS` last."""
 _REASONS: dict[type[BaseException], str] = {
     ssl.SSLCertVerificationError: (
         "the server's certificate isn't trusted. Use the name that is in the certificate, and check that it hasn't "
@@ -36,25 +68,32 @@ _REASONS: dict[type[BaseException], str] = {
 """The first that applies counts, so a class comes before its base."""
 
 
-def is_busy(error: BaseException | None) -> bool:
-    """Return whether a mail server has turned a connection away for now, as when it has too many."""
-    return _smtp_code(error) in _BUSY_CODES
-
-
-def failure_reason(error: BaseException | None, http_status: int | None = None) -> str:
-    """Return the cause and the remedy, to follow "because"."""
-    if http_status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
-        return f"the login was refused with error {http_status}. Check the address's token or password"
+def failure_of(error: BaseException | None, http_status: int | None = None) -> Undelivered:
+    """Return the kind of a failure, and its cause and remedy in words that follow "because"."""
     if http_status is not None:
-        return f"its server has answered with error {http_status}. Check the address and its token"
+        return _failure_of_status(http_status)
     code = _smtp_code(error)
-    if is_busy(error):
-        return f"its server turns the connection away for now, with error {code}"
+    if code in _PASSING_CODES:
+        return Undelivered(f"its server can't take the message for now, with error {code}", FailureKind.PASSING)
     if code == _LOGIN_NEEDED_CODE:
-        return "its server demands a login or encryption. Enter an account and its password, and use STARTTLS"
+        reason = "its server demands a login or encryption. Enter an account and its password, and use STARTTLS"
+        return Undelivered(reason)
     causes = list(_causes(error))
-    reasons = (reason for kind, reason in _REASONS.items() if any(isinstance(cause, kind) for cause in causes))
-    return next(reasons, _UNKNOWN).format(code=code)
+    cause = next((kind for kind in _REASONS if any(isinstance(cause, kind) for cause in causes)), None)
+    if cause is None:
+        return Undelivered(_UNKNOWN)
+    kind = FailureKind.REJECTED if code == _TOO_LARGE_CODE and cause is smtplib.SMTPSenderRefused else _KINDS.get(cause)
+    return Undelivered(_REASONS[cause].format(code=code), kind or FailureKind.LASTING)
+
+
+def _failure_of_status(status: int) -> Undelivered:
+    if status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+        kind = FailureKind.LOGIN if status == HTTPStatus.UNAUTHORIZED else FailureKind.LASTING
+        return Undelivered(f"the login was refused with error {status}. Check the address's token or password", kind)
+    if status in _PASSING_STATUSES:
+        return Undelivered(f"its server can't take the message for now, with error {status}", FailureKind.PASSING)
+    kind = FailureKind.REJECTED if status in _REJECTING_STATUSES else FailureKind.LASTING
+    return Undelivered(f"its server has answered with error {status}. Check the address and its token", kind)
 
 
 def _smtp_code(error: BaseException | None) -> int | None:

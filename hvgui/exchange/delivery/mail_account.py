@@ -2,8 +2,10 @@
 
 import enum
 import re
-from typing import NamedTuple
-from urllib.parse import quote
+from typing import NamedTuple, Self
+from urllib.parse import quote, unquote, urlsplit
+
+from hvgui.exchange.delivery.misreadings import misread_login, misread_options, options_of, scheme_of
 
 _SERVER = re.compile(r"[\w-]+(\.[\w-]+)*|\[[0-9a-f:]+\]", re.ASCII | re.IGNORECASE)
 _MAILBOX = re.compile(r"[^@\s<>,;]+@[\w-]+(\.[\w-]+)+")
@@ -18,6 +20,7 @@ class Encryption(enum.Enum):
 
 
 USUAL_PORTS = {Encryption.STARTTLS: 587, Encryption.TLS: 465, Encryption.NONE: 25}
+_ENCRYPTION_OF_SCHEME = {"mailto": Encryption.NONE, "mailtos": Encryption.STARTTLS}
 
 
 class MailAccount(NamedTuple):
@@ -31,6 +34,25 @@ class MailAccount(NamedTuple):
     sender: str
     recipients: str
     """With commas, semicolons or spaces between them."""
+
+    @classmethod
+    def of(cls, address: str) -> Self | None:
+        """Return the parts of an address. None: it isn't one of mail, or has more than the form could keep."""
+        options = dict(options_of(address))
+        usual_encryption = _ENCRYPTION_OF_SCHEME.get(scheme_of(address))
+        if usual_encryption is None or misread_login(address) or misread_options(address, None):
+            return None
+        try:
+            parts = urlsplit(address)
+            encryption = Encryption(options.pop("mode", usual_encryption))
+            port = parts.port or USUAL_PORTS[encryption]
+        except ValueError:
+            return None
+        server = re.sub(r":\d+$", "", parts.netloc.rpartition("@")[2])
+        login = unquote(parts.username or ""), unquote(parts.password or "")
+        account = cls(server, port, encryption, *login, options.pop("from", ""), options.pop("to", ""))
+        is_all = options.pop("smtp", server) == server and not options and not parts.path.strip("/")
+        return account if is_all else None
 
     @property
     def _mailboxes(self) -> list[str]:

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from contextvars import ContextVar
 from pathlib import Path
 from typing import Any
-from urllib.parse import unquote
 
 from apprise import Apprise, AppriseAsset, NotifyBase, NotifyFormat, NotifyType
 from apprise.attachment.memory import AttachMemory
@@ -22,16 +21,15 @@ from hvgui.exchange.delivery import misreadings
 from hvgui.exchange.delivery.addresses import EXAMPLE, AddressError, numbered_addresses, read_addresses
 from hvgui.exchange.delivery.backlog import Addressee, BadLine
 from hvgui.exchange.delivery.connections import prepare_connections
-from hvgui.exchange.delivery.failures import failure_reason, is_busy
+from hvgui.exchange.delivery.failures import FailureKind, Undelivered, failure_of
 from hvgui.exchange.delivery.fitting import for_teams, parts_of
 from hvgui.exchange.delivery.message import Message
+from hvgui.exchange.delivery.refused_logins import RefusedLogins
 
 _PATIENCE_SECONDS = 20.0
 """Apprise waits 4 seconds for an answer. A slower service would get the same news again and again."""
 _MAIL_PATIENCE_SECONDS = 60.0
 """A mail server may scan a mail before it answers. Apprise uses the limit for connecting throughout."""
-_TRIES_WHILE_BUSY = 3
-"""All mailboxes connect at once, and a server may only take a few. Apprise waits a second between two tries."""
 _TEAMS_BYTES = 12_000
 """Teams takes about 28 KB for a whole card, but webhooks have been seen to refuse half of that."""
 _TYPES = {Rating.GOOD: NotifyType.SUCCESS, Rating.WARNING: NotifyType.WARNING, Rating.BAD: NotifyType.FAILURE}
@@ -60,24 +58,28 @@ logging.getLogger("apprise").addFilter(_note_error)
 class Recipient:
     """One mailbox, channel or webhook. Nothing but `deliver` contacts it, and only one thread may at a time."""
 
-    def __init__(self, address: str, line_number: int, row: int | None = None) -> None:
+    def __init__(
+        self, address: str, line_number: int, row: int | None = None, logins: RefusedLogins | None = None
+    ) -> None:
         """`row` chooses one of the address's targets. Raises AddressError."""
-        service = _service_of(address, line_number)
-        if service.socket_read_timeout == NotifyBase.socket_read_timeout:
-            service.socket_read_timeout = _PATIENCE_SECONDS
-        self.key_in_0_16 = _digest(service.url(privacy=bool(service.password)))
+        service = service_of(address, line_number)
         if "cto" not in dict(misreadings.options_of(address)):
             service.socket_connect_timeout = _MAIL_PATIENCE_SECONDS if _is_smtp(service) else _PATIENCE_SECONDS
         self.label = f"the address in line {line_number} ({service.service_name})"
-        list_name, targets = _targets_of(service, address)
+        list_name, targets = _targets_of(service)
         if row is not None:
             setattr(service, list_name, [targets[row]])
             if _is_mail(service):
                 service.cc = set()
                 service.bcc = set()
-            if len(targets) > 1:
-                self.label = f"{'mailbox' if _is_mail(service) else 'recipient'} {row + 1} of {self.label}"
+                self.label = f"{targets[row][1]} in line {line_number}"
+            else:  # A topic's name is its secret.
+                self.label = f"recipient {row + 1} of {self.label}"
+        self.address = address
         self.key = _key_of(service, address, None if row is None else targets[row])
+        self.server = _server_of(service)
+        self._login = f"{self.server} {service.user}".casefold() if service.password else f"line {line_number}"
+        self._logins = logins or RefusedLogins()
         self._service = service
         self._is_teams = "workflows" in _as_tuple(service.secure_protocol)
         if self._is_teams:
@@ -87,35 +89,38 @@ class Recipient:
         """Return the messages in which this service can take the news of one."""
         return parts_of(message, self._fits)
 
-    def deliver(self, message: Message) -> str:
-        """Send a message, and return why that has failed. Empty: the service has taken all of it."""
+    def deliver(self, message: Message) -> Undelivered | None:
+        """Send a message, and return why that has failed. None: the service has taken all of it."""
         prepare_connections()
         for part in self.parts_of(message):
-            if reason := self._send(part):
-                return f"Can't deliver to {self.label} because {reason}."
-        return ""
+            if failed := self._send(part):
+                return failed._replace(why=f"Can't deliver to {self.label} because {failed.why}.")
+        return None
 
-    def _send(self, message: Message) -> str:
+    def _send(self, message: Message) -> Undelivered | None:
+        if reason := self._logins.reason_of(self._login):
+            return Undelivered(reason, FailureKind.LOGIN)
         subject, body, text_format = self._written(message)
-        for _ in range(_TRIES_WHILE_BUSY):
-            page = None
-            if _is_mail(self._service) and message.page:
-                page = AttachMemory(content=message.page.encode(), name="report.html", mimetype="text/html")
-            errors: list[BaseException] = []
-            with (
-                _errors.set(errors),
-                Apprise(self._service, asset=_asset()).notify(
-                    body, subject, _TYPES.get(message.rating, NotifyType.INFO), body_format=text_format, attach=page
-                ) as result,
-            ):
-                if result:
-                    return ""
-                statuses = [int(found[1]) for line in result.logs() if (found := _HTTP_STATUS.search(line.message))]
-            # The caller may be handling an error of its own.
-            error = next((error for error in errors if error is not sys.exception()), None)
-            if not is_busy(error):
-                break
-        return failure_reason(error, next(iter(statuses), None))
+        page = None
+        if _is_mail(self._service) and message.page:
+            page = AttachMemory(content=message.page.encode(), name="report.html", mimetype="text/html")
+        errors: list[BaseException] = []
+        with (
+            _errors.set(errors),
+            Apprise(self._service, asset=_asset()).notify(
+                body, subject, _TYPES.get(message.rating, NotifyType.INFO), body_format=text_format, attach=page
+            ) as result,
+        ):
+            if result:
+                return None
+            statuses = [int(found[1]) for line in result.logs() if (found := _HTTP_STATUS.search(line.message))]
+        # The caller may be handling an error of its own.
+        error = next((error for error in errors if error is not sys.exception()), None)
+        failed = failure_of(error, next(iter(statuses), None))
+        if failed.kind is FailureKind.LOGIN:
+            failed = failed._replace(why=f"{failed.why}. Then save the addresses, or wait for an hour")
+            self._logins.note(self._login, failed.why)
+        return failed
 
     def _written(self, message: Message) -> tuple[str, str, NotifyFormat]:
         """Return the subject and the body for Apprise, and the body's format."""
@@ -152,13 +157,17 @@ class Recipient:
         return bool(size + service.body_reserved + service.overflow_buffer <= service.body_maxlen)
 
 
-def addressees_in(text: str) -> list[Addressee]:
-    """Return each recipient in a text once, and a `BadLine` for each mistake. Raises AddressError if it's empty."""
+def addressees_in(text: str, path: Path | None = None) -> list[Addressee]:
+    """Return each recipient in a text once, and a `BadLine` for each mistake. Raises AddressError if it's empty.
+
+    `path` is the text's file. Without one, a login is tried even if another program has just had it refused.
+    """
+    logins = RefusedLogins(path)
     addressees: dict[str, Addressee] = {}
     bad_count = 0
     for number, address in numbered_addresses(text):
         try:
-            for recipient in _recipients_of_line(address, number):
+            for recipient in _recipients_of_line(address, number, logins):
                 addressees.setdefault(recipient.key, recipient)
         except AddressError as error:
             bad_count += 1
@@ -182,7 +191,7 @@ def recipients_of(path: Path) -> list[Addressee]:
     """Return the recipients and the bad lines of a file. Raises AddressError if it has no recipient."""
     text = read_addresses(path)
     try:
-        addressees = addressees_in(text)
+        addressees = addressees_in(text, path)
         if all(isinstance(addressee, BadLine) for addressee in addressees):
             return recipients_in(text)
     except AddressError as error:
@@ -190,14 +199,14 @@ def recipients_of(path: Path) -> list[Addressee]:
     return addressees
 
 
-def _recipients_of_line(address: str, line_number: int) -> Iterator[Recipient]:
+def _recipients_of_line(address: str, line_number: int, logins: RefusedLogins) -> Iterator[Recipient]:
     """Raises AddressError. If only a part of the line would be dropped, its other recipients come first."""
-    service = _service_of(address, line_number)
-    _, targets = _targets_of(service, address)
+    service = service_of(address, line_number)
+    _, targets = _targets_of(service)
     if not targets:
-        yield Recipient(address, line_number, None)
+        yield Recipient(address, line_number, None, logins)
     for row in range(len(targets)):
-        yield Recipient(address, line_number, row)
+        yield Recipient(address, line_number, row, logins)
     mistake = misreadings.misread_options(address, service.template_args if _is_smtp(service) else None)
     if not mistake and _is_smtp(service) and _drops_a_mailbox(service, address, len(targets)):
         mistake = "has a recipient that isn't a mailbox. Write each like ann@example.com, with commas between them."
@@ -210,7 +219,7 @@ def _drops_a_mailbox(service: Any, address: str, mailbox_count: int) -> bool:
     return bool(service.invalid_targets) or misreadings.typed_mailbox_count(address) > mailbox_count
 
 
-def _service_of(address: str, line_number: int) -> Any:
+def service_of(address: str, line_number: int) -> Any:
     """Return Apprise's plug-in, each of which has attributes of its own. Raises AddressError."""
     scheme = misreadings.scheme_of(address)
     has_login = scheme in N_MGR and any("{password}@{host}" in form for form in N_MGR[scheme].templates)
@@ -225,17 +234,18 @@ def _service_of(address: str, line_number: int) -> Any:
             f"The address in line {line_number} would send its password or token unencrypted. "
             "Use the encrypted form, such as mailtos:// instead of mailto://."
         )
+    if service.socket_read_timeout == NotifyBase.socket_read_timeout:
+        service.socket_read_timeout = _PATIENCE_SECONDS
     return service
 
 
-def _targets_of(service: Any, address: str) -> tuple[str, list[Any]]:
+def _targets_of(service: Any) -> tuple[str, list[Any]]:
     """Return the name of the service's list of targets, and those that can be sent to one by one."""
     if _is_mail(service):
         # A copy is a mail of its own too, since a server that refuses it fails the whole delivery.
         copies = [(False, mailbox) for mailbox in sorted({*service.cc, *service.bcc})]
         by_mailbox = {target[1].casefold(): target for target in (*copies, *service.targets)}
-        typed = unquote(address).casefold()
-        return "targets", [by_mailbox[mailbox] for mailbox in sorted(by_mailbox, key=typed.rfind)]
+        return "targets", [by_mailbox[mailbox] for mailbox in sorted(by_mailbox)]
     for name in _TARGET_LISTS:
         targets = getattr(service, name, None)
         # With a second kind of targets, those would get each message several times.
@@ -244,17 +254,25 @@ def _targets_of(service: Any, address: str) -> tuple[str, list[Any]]:
     return "", []
 
 
+def _server_of(service: Any) -> str:
+    """Some services have a token where the others have their server's name, and so one server for all."""
+    if _is_smtp(service):
+        return f"{service.smtp_host}:{service.port}".casefold()
+    has_own_server = not _is_mail(service) and any("{host}" in form for form in service.templates)
+    return (f"{service.host}:{service.port}" if has_own_server else str(service.service_name)).casefold()
+
+
 def _key_of(service: Any, address: str, target: Any) -> str:
     """A password is left out, because a short one could be guessed from its digest. A token can't."""
     if _is_mail(service):
-        server = f"{service.smtp_host}:{service.port}" if _is_smtp(service) else service.service_name
-        return f"{_digest(target[1].casefold() if target else '')}-{_digest(str(server).casefold())}"
+        return f"{digest(target[1].casefold() if target else '')}-{digest(_server_of(service))}"
     if service.password:
-        return _digest(f"{misreadings.without_password(address)} {service.user} {target}")
-    return _digest(f"{address} {target}")
+        return digest(f"{misreadings.without_password(address)} {service.user} {target}")
+    return digest(f"{address} {target}")
 
 
-def _digest(text: str) -> str:
+def digest(text: str) -> str:
+    """Return what stands for a text in a file, without telling it."""
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:16]
 
 

@@ -1,4 +1,4 @@
-"""The PowerShell that has Task Scheduler send a report every day. It asks for the account's password itself."""
+"""The PowerShell that has Task Scheduler send a report every day. It asks for the account itself."""
 
 import subprocess
 from collections.abc import Sequence
@@ -21,7 +21,10 @@ class DailyTask(NamedTuple):
     folder: str
     """The working folder. Empty: any will do."""
     account: str
+    """The one that owns the files. Under `runas /netonly`, another one reads the cluster, and Windows hides which."""
     at: time
+    addresses: str
+    recording_folder: str
     is_elevated: bool = False
     """Whether the task gets an administrator's full rights: to read this computer, or because the test had them."""
 
@@ -35,6 +38,11 @@ def task_powershell(task: DailyTask) -> str:
     settings = "-StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries"
     name = quoted(f"hvgui report {as_file_name(task.cluster)}")
     level = " -RunLevel Highest" if task.is_elevated else ""
+    question = f"Enter the account that reads {task.cluster}: {task.account}, or the one that you gave runas /netonly."
+    grants = (
+        f"icacls.exe {quoted(task.addresses)} /grant ($account.UserName + ':R')",
+        f"icacls.exe {quoted(task.recording_folder)} /grant ($account.UserName + ':(OI)M')",
+    )
     return steps(
         f"$action = New-ScheduledTaskAction {action}",
         f"$trigger = New-ScheduledTaskTrigger -Daily -At '{task.at:%H:%M}'",
@@ -43,7 +51,8 @@ def task_powershell(task: DailyTask) -> str:
         f"$limit = New-TimeSpan -Hours {_TIME_LIMIT_HOURS}",
         f"$settings = New-ScheduledTaskSettingsSet {settings} -ExecutionTimeLimit $limit",
         # A task without a stored password either has no network, or only runs while the user is signed in.
-        f"$account = Get-Credential -UserName {quoted(task.account)} -Message 'Task Scheduler keeps this password.'",
+        f"$account = Get-Credential -Message {quoted(question)}",
+        f"if ($account -and $account.UserName -ne {quoted(task.account)}) {{ {'; '.join(grants)} }}",
         "$password = $account.GetNetworkCredential().Password",
         f"Register-ScheduledTask -TaskName {name} -Action $action -Trigger $trigger -Settings $settings{level} "
         "-User $account.UserName -Password $password -Force",

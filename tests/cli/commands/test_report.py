@@ -4,7 +4,9 @@ import json
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
@@ -12,7 +14,7 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.exchange.building.sample_catalog import save_inherited_inventories
-from hvgui.exchange.recording.locks import report_lock
+from hvgui.exchange.recording.locks import HeldByReportError, report_lock
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
@@ -43,6 +45,12 @@ def mail(mornings: Mornings) -> Iterator[MailServer]:
     with MailServer().running() as server:
         mornings.addresses.write_text(server.address)
         yield server
+
+
+def is_free(recording: Path) -> bool:
+    with suppress(HeldByReportError), report_lock(recording):
+        return True
+    return False
 
 
 def fill(mornings: Mornings, name: str, share: float) -> None:
@@ -185,7 +193,7 @@ def test_finding_is_new_once_and_only_fails_with_strict(mornings: Mornings, tmp_
 
 
 @pytest.mark.slow
-def test_each_address_gets_the_news_that_it_has_missed(mornings: Mornings, mail: MailServer, tmp_path: Path) -> None:
+def test_each_address_gets_the_news_that_it_has_missed(mornings: Mornings, mail: MailServer, tmp_path, monkeypatch):
     notify = ("--notify", mornings.addresses, "--only-news")
     with WebServer().running() as web:
         mornings.addresses.write_text(f"{mail.address}\n{web.address}/s3cret\n")
@@ -195,6 +203,12 @@ def test_each_address_gets_the_news_that_it_has_missed(mornings: Mornings, mail:
         assert "HV01" in mornings.run()[1], "A look by hand takes nothing away from the addresses."
         web.status = 500
         assert len(mornings.report(*notify, code=1)["undelivered"]) == 1
+        retries = []
+        pause = SimpleNamespace(monotonic=lambda: 0, sleep=lambda _: retries.append(is_free(mornings.recording)))
+        monkeypatch.setattr("hvgui.exchange.delivery.queues.time", pause)
+        monkeypatch.setattr("hvgui.cli.commands.report.RETRY_SECONDS", (1,))
+        mornings.report(*notify, code=1)
+        assert retries == [True], "A window needn't wait for the second try."
         (page,) = tmp_path.glob("*.html")
         assert page.name in mornings.errors
         assert "HV01" in page.read_text("utf-8")

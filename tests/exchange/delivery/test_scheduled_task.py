@@ -7,7 +7,8 @@ from hvgui.requests.core.console import for_console
 from tests.harness.powershell.checker import literals
 
 ARGUMENTS = ("report", "OFFICE", "--record", "C:\\O'Neil $x\\OFFICE.hvrec")
-TASK = DailyTask("OFFICE", "C:\\Program Files\\hvgui-console.exe", ARGUMENTS, "", "CORP\\o'neil", time(6, 30))
+FILES = ("C:\\O'Neil $x\\OFFICE.txt", "C:\\O'Neil $x")
+TASK = DailyTask("OFFICE", "C:\\Program Files\\hvgui-console.exe", ARGUMENTS, "", "CORP\\o'neil", time(6, 30), *FILES)
 
 
 def test_task_has_its_paths_as_text_and_the_settings_that_windows_gets_wrong() -> None:
@@ -23,5 +24,7 @@ def test_task_has_its_paths_as_text_and_the_settings_that_windows_gets_wrong() -
         assert f" -{setting} " in script
     assert " -Password $password " in script
     assert "$trigger.StartBoundary = (Get-Date -Hour 6 -Minute 30 -Second 0 -Format 's')" in script, "It has no zone."
+    assert "Get-Credential -Message" in script, "Under runas /netonly, this program's account can't read the cluster."
+    assert set(FILES) <= set(texts), "Another account gets access to them."
     assert "-RunLevel" not in script
     assert "-RunLevel Highest" in task_powershell(TASK._replace(is_elevated=True))

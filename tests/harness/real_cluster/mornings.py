@@ -56,6 +56,7 @@ class Mornings:
         self._morning_ms = self.simulated.now_ms
         self._capsys = capsys
         monkeypatch.setattr(terminal, "_PROGRESS_INTERVAL_SECONDS", math.inf)
+        monkeypatch.setattr(report, "RETRY_SECONDS", ())
         monkeypatch.setattr(report, "source_of", self._new_source)
 
     def _new_source(self, _name: str | None) -> SteppedSource:

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 
+from hvgui.exchange.delivery.failures import FailureKind, Undelivered
 from hvgui.exchange.delivery.fitting import parts_of
 from hvgui.exchange.delivery.message import Message
 
@@ -9,11 +10,17 @@ from hvgui.exchange.delivery.message import Message
 @dataclass
 class PlayedRecipient:
     key: str
-    key_in_0_16: str = ""
     takes: int = 10_000
     """How many further messages it takes before it fails."""
     max_lines: int = 10_000
+    fails_as: FailureKind = FailureKind.LASTING
+    rejects: str = ""
+    """A part of the subjects that its filter rejects."""
     got: list[Message] = field(default_factory=list)
+
+    @property
+    def server(self) -> str:
+        return self.key.rpartition("-")[2]
 
     @property
     def subjects(self) -> list[str]:
@@ -26,9 +33,11 @@ class PlayedRecipient:
     def parts_of(self, message: Message) -> list[Message]:
         return parts_of(message, lambda part: len(part.lines) <= self.max_lines)
 
-    def deliver(self, message: Message) -> str:
+    def deliver(self, message: Message) -> Undelivered | None:
         if not self.takes:
-            return f"{self.key} fails."
+            return Undelivered(f"{self.key} fails.", self.fails_as)
+        if self.rejects and self.rejects in message.subject:
+            return Undelivered(f"{self.key} rejects it.", FailureKind.REJECTED)
         self.takes -= 1
         self.got.append(message)
-        return ""
+        return None

@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 from hvgui import Lab
+from hvgui.exchange.delivery.keys_of_0_16 import heirs_of_0_16
 from hvgui.exchange.delivery.recipients import recipients_in
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.attention.news import Present, news_for
@@ -51,8 +52,9 @@ def test_errors_that_were_reported_stay_told(tmp_path: Path) -> None:
     assert load_readers(tmp_path / NAME)[TERMINAL].events == {error_event(7)}
 
 
-def test_waiting_alerts_are_delivered_and_their_outage_is_no_news(recording: Path) -> None:
-    address, other = PlayedRecipient("ann", key_in_0_16=ADDRESS_KEY), PlayedRecipient("bob")
+def test_waiting_alerts_are_delivered_and_their_outage_is_no_news(recording: Path, monkeypatch) -> None:
+    address, other = PlayedRecipient("ann"), PlayedRecipient("bob")
+    monkeypatch.setattr("hvgui.real_cluster.alerts.outbox.heirs_of_0_16", lambda *_: {"ann": ADDRESS_KEY})
     for _ in range(2):  # The second time, the file has today's form.
         outbox = AlertOutbox(Path(f"{recording}-alerted"), [address, other], pytest.fail)
         outbox.deliver()
@@ -64,11 +66,8 @@ def test_waiting_alerts_are_delivered_and_their_outage_is_no_news(recording: Pat
 
 def test_keys_of_0_16_are_still_known() -> None:
     lines = ("mailtos://hv:s3cret@127.0.0.1?from=a@example.com&to=b@example.com,c@example.com", "json://127.0.0.1/a")
-    assert [one.key_in_0_16 for one in recipients_in("\n".join(lines))] == [
-        "656ca47e847faa1d",
-        "656ca47e847faa1d",
-        "b4fb31fece6f605c",
-    ]
+    mail, web = "656ca47e847faa1d", "b4fb31fece6f605c"
+    assert list(heirs_of_0_16(recipients_in("\n".join(lines)), {mail, web}).values()) == [mail, mail, web]
 
 
 def test_end_of_an_outage_that_was_open_is_still_told(tmp_path: Path) -> None:

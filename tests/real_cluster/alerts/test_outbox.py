@@ -5,11 +5,13 @@ from collections import Counter
 from itertools import groupby
 from pathlib import Path
 from random import Random
+from unittest.mock import ANY
 
 import pytest
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.backlog import Addressee, BadLine
+from hvgui.exchange.delivery.failures import Undelivered
 from hvgui.exchange.delivery.message import Message
 from hvgui.exchange.delivery.recipients import recipients_in
 from hvgui.real_cluster.alerts import outbox as alert_outbox
@@ -78,6 +80,19 @@ def test_new_address_gets_what_its_predecessor_has_missed(tmp_path: Path, keys: 
     assert ["".join(recipient.subjects) for recipient in recipients] == got
 
 
+@pytest.mark.parametrize(("rejects", "got"), [("bad", ["a", ANY, "b"]), (" ", ["a"])], ids=["one", "its notice too"])
+def test_rejected_alert_is_only_set_aside_if_its_server_takes_others(tmp_path: Path, rejects: str, got: list) -> None:
+    ann = PlayedRecipient("ann", rejects=rejects)
+    troubles = []
+    outbox = AlertOutbox(tmp_path / "alerted", [ann], troubles.append)
+    outbox.post(alerts("a", "bad one", "b"))
+    outbox.deliver()
+    assert (ann.subjects, len(troubles), outbox.has_undelivered) == (got, 1, True)
+    again = PlayedRecipient("ann")
+    run(tmp_path, [again])
+    assert again.subjects == ([] if "b" in got else ["bad one", "b"])
+
+
 def test_part_that_has_arrived_is_not_repeated(tmp_path: Path) -> None:
     ann = PlayedRecipient("ann", takes=1, max_lines=1)
     outbox = AlertOutbox(tmp_path / "alerted", [ann], lambda _: None)
@@ -103,11 +118,11 @@ def test_start_tries_at_once_and_a_stalled_recipient_holds_up_no_other(tmp_path:
     ann_has_both = threading.Event()
 
     class Slow(PlayedRecipient):
-        def deliver(self, message: Message) -> str:
-            return super().deliver(message) if ann_has_both.wait(30) else "It has waited in vain."
+        def deliver(self, message: Message) -> Undelivered | None:
+            return super().deliver(message) if ann_has_both.wait(30) else Undelivered("It has waited in vain.")
 
     class Quick(PlayedRecipient):
-        def deliver(self, message: Message) -> str:
+        def deliver(self, message: Message) -> Undelivered | None:
             if message.subject == "b":
                 ann_has_both.set()
             return super().deliver(message)
@@ -141,18 +156,18 @@ class Mortal:
     """A real recipient, in a process that may be killed just before the server's answer is noted."""
 
     def __init__(self, recipient: Addressee, dice: Random, killed: threading.Event, hidden: Counter) -> None:
-        self.key, self.key_in_0_16, self.parts_of = recipient.key, "", recipient.parts_of
+        self.key, self.server, self.parts_of = recipient.key, recipient.server, recipient.parts_of
         self._recipient, self._dice, self._killed, self._hidden = recipient, dice, killed, hidden
         self.may_be_killed = True
 
-    def deliver(self, message: Message) -> str:
+    def deliver(self, message: Message) -> Undelivered | None:
         if self._killed.is_set():
             raise KilledError
         why = self._recipient.deliver(message)
         if self.may_be_killed and self._dice.random() < 0.08:
             self._killed.set()
         is_killed = self._killed.is_set()
-        self._hidden[self.key, message.subject] += "timed out" in why or (is_killed and not why)
+        self._hidden[self.key, message.subject] += "timed out" in str(why) or (is_killed and not why)
         if is_killed:
             raise KilledError
         return why
@@ -196,7 +211,7 @@ def test_each_reader_gets_each_alert_in_order_and_twice_only_if_the_answer_was_h
             mortal.may_be_killed = False
         for _ in range(3):  # A busy computer may time out by itself.
             outbox.deliver()
-    assert not outbox.has_waiting
+    assert not outbox.has_undelivered
     arrived = [[str(one["Subject"]) for one in mail.mails_to(mailbox)] for mailbox in mailboxes]
     arrived.append([post["title"] for post in web.posts])
     for mortal, subjects in zip(mortals, arrived, strict=True):

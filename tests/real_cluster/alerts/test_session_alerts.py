@@ -172,7 +172,7 @@ def test_alert_waits_for_its_server_across_a_restart(following: Following) -> No
     following.restart()
     following.web.status = 200
     assert len(following.told_in(15)) == 1
-    assert not following.outbox.has_waiting
+    assert not following.outbox.has_undelivered
 
 
 def with_pool() -> ClusterRecord:

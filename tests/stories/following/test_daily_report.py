@@ -88,8 +88,13 @@ def test_form_writes_an_address_that_is_only_saved_on_request(qtbot: QtBot, foll
     assert not path.exists()
     assert not dialog.sends_alerts.isEnabled()
     assert dialog.addresses.document().firstBlock().layout().formats(), "The password is covered."
+    dialog.edit_button.click()
+    form = visible_widget(followed.app, MailForm)
+    assert (form.encryption.value, form.port.value, form.password.value) == (Encryption.TLS, 465, "a#b ")
+    form.recipients.value += ", eve@example.com"
+    form.buttons.main.click()
     dialog.save_button.click()
-    assert len(recipients_of(path)) == 2
+    assert (len(recipients_of(path)), dialog.addresses.blockCount()) == (3, 1)
     assert "-RunLevel Highest" in dialog.copy_button.commands
 
 

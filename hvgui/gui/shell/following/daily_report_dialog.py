@@ -9,12 +9,14 @@ from typing import TYPE_CHECKING
 
 import shiboken6
 from msgspec.structs import replace
+from PySide6.QtGui import QTextCursor
 from PySide6.QtWidgets import QDialog, QPlainTextEdit, QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.delivery.addresses import AddressError, read_addresses, save_addresses
-from hvgui.exchange.delivery.backlog import for_each_at_once
+from hvgui.exchange.delivery.mail_account import MailAccount
 from hvgui.exchange.delivery.message import report_message
+from hvgui.exchange.delivery.queues import deliver_to_all
 from hvgui.exchange.delivery.scheduled_task import DailyTask, task_powershell
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.inventory.own_rights import is_elevated
@@ -72,6 +74,7 @@ class DailyReportDialog(FormDialog):
         self.save_button = push_button(tr("&Save addresses"), "save addresses", self._save)
         self.test_button = push_button(tr("Send a &test"), "send test", self._send_test)
         self.mail_button = push_button(tr("Add &mail..."), "add mail", self._ask_for_mail)
+        self.edit_button = push_button(tr("E&dit mail..."), "edit mail", self._edit_mail)
         self.sends_alerts = check_box(
             "window sends alerts",
             tr("Send this &window's alerts there too"),
@@ -82,7 +85,8 @@ class DailyReportDialog(FormDialog):
         buttons = QWidget()
         buttons.setLayout(hbox(self.test_button, self.save_button, spring(), margins=0, spacing=8))
         heading = QWidget()
-        heading.setLayout(hbox(heading_for(self.addresses, tr("&Addresses")), spring(), self.mail_button, margins=0))
+        caption = heading_for(self.addresses, tr("&Addresses"))
+        heading.setLayout(hbox(caption, spring(), self.mail_button, self.edit_button, margins=0, spacing=8))
         rows = (
             heading,
             self.addresses,
@@ -120,6 +124,7 @@ class DailyReportDialog(FormDialog):
         self._work.raised.connect(self._show_error)
         self._load()
         self.addresses.textChanged.connect(self._show_edit)
+        self.addresses.cursorPositionChanged.connect(self._update_buttons)
         self.page.changed.connect(self._update_buttons)
         self.sends_alerts.changed.connect(self._apply_to_window)
         self.addresses.setFocus()
@@ -197,7 +202,21 @@ class DailyReportDialog(FormDialog):
 
     def _add_address(self, address: str) -> None:
         self.addresses.appendPlainText(address)
+        self.addresses.moveCursor(QTextCursor.MoveOperation.End)
         self._show_outcome(tr("The address was added. Send a test, and save it."), None)
+
+    def _mail_at_cursor(self) -> MailAccount | None:
+        return MailAccount.of(self.addresses.textCursor().block().text().strip())
+
+    def _edit_mail(self) -> None:
+        MailForm(self, self._replace_address, self._mail_at_cursor()).open()
+
+    def _replace_address(self, address: str) -> None:
+        cursor = self.addresses.textCursor()
+        cursor.movePosition(QTextCursor.MoveOperation.StartOfBlock)
+        cursor.movePosition(QTextCursor.MoveOperation.EndOfBlock, QTextCursor.MoveMode.KeepAnchor)
+        cursor.insertText(address)
+        self._show_outcome(tr("The address was changed. Send a test, and save it."), None)
 
     def _save(self) -> None:
         text = self.addresses.toPlainText().strip()
@@ -236,15 +255,15 @@ class DailyReportDialog(FormDialog):
         def send(channel: Channel) -> list[str]:
             recipients = recipients_in(text)
             channel.raise_if_stopped()
-            return for_each_at_once(recipients, lambda recipient: recipient.deliver(message))
+            return deliver_to_all(recipients, lambda recipient: recipient.deliver(message))
 
         self._show_outcome(tr("Sending..."), None)
         self._sending.begin_work(send)
         self._update_buttons()
 
     def _show_test(self, failures: list[str]) -> None:
-        if any(failures):
-            self._show_outcome(" ".join(filter(None, failures)), Rating.BAD)
+        if failures:
+            self._show_outcome(" ".join(failures), Rating.BAD)
         else:
             self._show_outcome(tr("The test was sent. Check that it has arrived."), Rating.GOOD)
         self._update_buttons()
@@ -260,6 +279,8 @@ class DailyReportDialog(FormDialog):
     def _update_buttons(self) -> None:
         self.sends_alerts.refresh()
         no_address = "" if self.addresses.toPlainText().strip() else tr("Enter an address first.")
+        no_mail = "" if self._mail_at_cursor() else tr("Select the line of a mail address that has no further options.")
+        enable_unless(self.edit_button, no_address or no_mail, tr("Opens the form with the values of this line."))
         unchanged = "" if self._has_edits else no_address or tr("The addresses are saved.")
         enable_unless(self.save_button, unchanged, tr("Saves them in a file that only you can read."))
         busy = tr("The test is being sent.") if self._sending.is_busy else ""
@@ -285,13 +306,15 @@ class DailyReportDialog(FormDialog):
             arguments.append("--only-news")
         at = time(*divmod(round(60 * self.hour.value) % (24 * 60), 60))
         needs_elevation = status.is_this_computer or bool(is_elevated())
-        return DailyTask(self._recording.stem, program, arguments, command.folder, _own_account(), at, needs_elevation)
+        files = str(self._path.absolute()), str(self._recording.absolute().parent)
+        account = _own_account()
+        return DailyTask(self._recording.stem, program, arguments, command.folder, account, at, *files, needs_elevation)
 
 
 def _about_task() -> str:
     return tr(
-        "Select Copy PowerShell, and paste it into a PowerShell that runs as administrator. It schedules the task for "
-        "{account}. Windows asks for that account's password; hvgui never sees it.",
+        "Select Copy PowerShell, and paste it into a PowerShell that runs as administrator. It asks for the account "
+        "that reads the cluster: {account}, or that of runas /netonly. hvgui never sees the password.",
         account=_own_account(),
     )
 
