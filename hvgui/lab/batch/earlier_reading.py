@@ -10,6 +10,7 @@ from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.messages.errors import LabError
+lazy from hvgui.lab.health.risk_objects import risks_with_objects
 
 
 def add_earlier(cluster: Cluster, path: Path) -> Reading:
@@ -50,4 +51,4 @@ def _readings_and_risks(path: Path) -> tuple[Readings, AcceptedRisks]:
     readings = cluster.readings
     if cluster.collected:
         readings = readings_of_lab(readings, path)
-    return readings, cluster.accepted_risks
+    return readings, risks_with_objects(cluster)

@@ -5,6 +5,7 @@ from typing import NamedTuple, Self
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.lab.file.opening import last_saved_world
+from hvgui.lab.health.risk_objects import risks_with_objects
 from hvgui.lab.messages.errors import LabError
 
 
@@ -19,7 +20,7 @@ class LabRisks(NamedTuple):
     def read(cls, path: Path) -> Self:
         """Return the risks of a lab, which isn't changed. Raises LabError."""
         cluster = last_saved_world(path).cluster
-        return cls(path, cluster.name, cluster.accepted_risks)
+        return cls(path, cluster.name, risks_with_objects(cluster))
 
     def check_cluster(self, name: str) -> None:
         """Raise LabError if the lab is of another cluster, whose findings can have the same keys."""

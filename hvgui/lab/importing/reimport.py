@@ -15,6 +15,7 @@ from hvgui.exchange.inventory.comparing.entered_values import (
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.only_in_lab import NOT_READ, gone_or_milder
+from hvgui.lab.health.risk_objects import risks_with_objects
 from hvgui.lab.messages.cluster_as_read import record_as_read
 
 
@@ -29,7 +30,8 @@ def with_lab_settings(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord
     newer = with_earlier_jobs(with_entered_storage(newer, lab), lab)
     newer = _without_fixes(newer, list(settings.carriers()))
     if lab.readings.is_of(newer.name, newer.domain):
-        newer = replace(newer, readings=newer.readings.plus(lab.readings), accepted_risks=lab.accepted_risks)
+        risks = risks_with_objects(Cluster(lab))
+        newer = replace(newer, readings=newer.readings.plus(lab.readings), accepted_risks=risks)
     return newer
 
 
