@@ -12,7 +12,7 @@ EXAMPLE = "mailto://relay.example.com?from=hvgui@example.com&to=admins@example.c
 _MAX_BYTES = 100_000
 _MAIL = re.compile(r"mailtos?://", re.IGNORECASE)
 _MAIL_PASSWORD = re.compile(r"[^:/?]*:((?:(?![?&](?:from|to|cc|bcc|user)=).)+)@(?=[\w.:\[\]-]+(?:[/?]|$))")
-"""It ends at the last @ before the mailboxes, so that one with an unescaped sign is covered too."""
+"""A password ends at the last @ before the mailboxes, so that one with an unescaped sign is covered too."""
 _MAIL_OPTION = re.compile(r"[?&](?!(?:from|to|cc|bcc|reply|name|user|mode|smtp)=)[^=&]*=([^&]+)", re.IGNORECASE)
 _SERVER_NAME = re.compile(r"[a-z0-9-]+(\.[a-z0-9-]+)+(:\d+)?([/?]|$)")
 

@@ -18,8 +18,9 @@ def without_usual_stops(incidents: Iterable[IncidentAccount], happened: WhatHapp
     """Return the incidents without the stops of which `happened` has two earlier ones that were alike."""
     stops: dict[str, list[StateSpan]] = defaultdict(list)
     for incident in happened.incidents:
-        for part in incident.parts if incident.has_vm_stops else ():
-            stops[part.name] += part.spans
+        if incident.has_vm_stops:
+            for part in incident.parts:
+                stops[part.name] += part.spans
 
     def is_usual(part: IncidentPart) -> bool:
         return bool(part.spans) and all(_count_alike(span, stops[part.name], happened) >= 2 for span in part.spans)

@@ -48,13 +48,19 @@ class _Findings:
         if kind in _KINDS_OF_FORMER_KEYS:
             return ()
         finding = self._first_look.finding(key)
-        things = (*cluster.vms.values(), *cluster.nodes.values(), *cluster.volumes.values())
-        if finding is None and any(thing.name.casefold() == name for thing in things):
+        if finding is None and self._has_object(name):
             return if_absent
         finding = finding or self._complete_check.finding(key)
         objects = if_absent if finding is None else finding.object_keys
         # The cluster itself stands for no object in particular.
         return objects or (object_key(cluster, of_cluster(cluster)),)
+
+    def _has_object(self, name: str) -> bool:
+        cluster = self._cluster
+        names = [vm.name for vm in cluster.vms.values()]
+        names += (node.name for node in cluster.nodes.values())
+        names += (volume.name for volume in cluster.volumes.values())
+        return name in map(str.casefold, names)
 
     @cached_property
     def _first_look(self) -> HealthReport:

@@ -27,7 +27,7 @@ class Outage(NamedTuple):
     account: IncidentAccount | None
     """None: a restart without a recording has lost it."""
     away: Sequence[str]
-    """Its nodes that aren't back."""
+    """The nodes that aren't back."""
 
 
 def vms_still_down(outage: Outage, nodes: Collection[Node], vms: Collection[VirtualMachine]) -> tuple[str, ...]:

@@ -47,7 +47,7 @@ def backup_rhythm(cluster: Cluster, vm: VirtualMachine) -> BackupRhythm | None:
 
 
 def is_backup_overdue(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM has missed a backup by its rhythm, or else has had none for a week. It must have been read."""
+    """Return whether a VM is known to have missed a backup by its rhythm, or else to have had none for a week."""
     rhythm = backup_rhythm(cluster, vm)
     limit_seconds = RECENT_BACKUP_SECONDS if rhythm is None else rhythm.longest_gap_seconds
     return (vm.protection.backup_age_seconds or 0) > limit_seconds and is_backup_current(cluster, vm)
