@@ -20,6 +20,11 @@ def backup_events(cluster: Cluster) -> set[str]:
     return events
 
 
+def backup_rating(cluster: Cluster) -> Rating:
+    """Return what the backups add to Health's rating, which only has the missed ones."""
+    return Rating.UNKNOWN if backups_of_last_night(cluster).unread else Rating.GOOD
+
+
 def backup_lines(cluster: Cluster, health: HealthReport, news: News) -> tuple[ReportLine, ...]:
     """Return the lines. A missed backup is news as a finding, and here only one that wasn't read is."""
     lines = [

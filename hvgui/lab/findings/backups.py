@@ -21,9 +21,10 @@ from hvgui.cluster.rules.vms.protection import (
 from hvgui.cluster.values.calendar import format_day
 from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.requests.checks.disks.disk_plan import extension
-from hvgui.requests.findings.parts import INFO, WARNING, of_vm, on_vm, one_if_many
+from hvgui.requests.findings.parts import INFO, WARNING, key_of, of_vm, on_vm, one_if_many
 from hvgui.requests.findings.vm_files import damaged_chain, leftover_files
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
+from hvgui.requests.health.risks import object_key
 
 _CHECK_ITS_JOB = "Check its job in your backup program, or accept the risk if its replica or its guest is backed up."
 
@@ -147,8 +148,9 @@ def _old_format_finding(cluster: Cluster, vm: VirtualMachine) -> HealthFinding |
 
 
 def backup_cards(cluster: Cluster) -> tuple[HealthCard, ...]:
-    """Return the card on last night's backups, if any were due."""
+    """Return the card on last night's backups, if any were due. None is for a VM whose risk was accepted."""
     night = backups_of_last_night(cluster)
+    night = night._replace(missed=[vm for vm in night.missed if not _is_accepted_without_backup(cluster, vm)])
     due_count = len(night.done) + len(night.missed) + len(night.running)
     if not due_count and not night.unread:
         return ()
@@ -164,6 +166,11 @@ def backup_cards(cluster: Cluster) -> tuple[HealthCard, ...]:
     elif night.running or night.unread:
         rating = Rating.UNKNOWN
     return (HealthCard("backups", "Backups", rating, answer, detail),)
+
+
+def _is_accepted_without_backup(cluster: Cluster, vm: VirtualMachine) -> bool:
+    objects = (object_key(cluster, of_vm(vm)),)
+    return cluster.accepted_risks.note_for(key_of("old-backup", vm.name), WARNING.value, objects) is not None
 
 
 def backup_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:

@@ -108,6 +108,7 @@ def test_missed_backup_is_found_on_the_first_morning_and_accepted_only_for_its_v
     timer.back_up(6, others)
     second |= {"Id": "00000000-0000-4000-8000-000000000001", "LastSuccessfulBackupTime": None}  # It was restored.
     assert [finding.subject for finding in timer.findings(6, "old-backup")] == [second["Name"]]
+    assert timer.morning.health.cards[-1].detail == f"Missed: {second['Name']}"
 
     for vm in timer.vms:
         vm["LastSuccessfulBackupTime"] = None
