@@ -30,6 +30,7 @@ def inventory(tmp_path_factory: pytest.TempPathFactory) -> Path:
     erp, web, sql, mail = (vm_entry(content, name) for name in ("ERP", "WEB", "SQL", "MAIL"))
     erp.update(IPAddresses=["fe80::1%Secret", "fd00::5", "10.7.0.1", MARKUP], Uptime="40.00:00:00", GuestSystem=MARKUP)
     erp["NetworkAdapters"][0]["VlanId"] = 20
+    erp["LastSuccessfulBackupTime"] = "2020-03-04T22:30:00" + content["collected"][19:]
     web.update(GuestSystem="Ubuntu 24.04", Heartbeat="LostCommunication")
     web["NetworkAdapters"][0].update(VlanId=200, IPAddresses=["10.7.0.12"])
     sql["NetworkAdapters"][0]["TrunkVlanIds"] = [5, 19, 20, 21]
@@ -71,6 +72,10 @@ def test_table_and_page_show_the_same(office_facts: ClusterView, name: str, expe
         assert table.index(0, COLUMNS.index(column)).data() == text
         if column not in ("iops", "latency"):  # The page has graphs of these.
             assert page[table.headerData(COLUMNS.index(column), Qt.Orientation.Horizontal)] == (text or "–")
+
+
+def test_last_backup_is_shown_in_the_clusters_time(office_facts: ClusterView) -> None:
+    assert table_of(office_facts, "name:ERP").index(0, COLUMNS.index("backup")).data().endswith("2020 22:30")
 
 
 @pytest.mark.slow(but=["10.7.0.1-ERP WEB"])
