@@ -26,7 +26,7 @@ from tests.harness.clusters.first_lab import first_lab
 
 pytestmark = pytest.mark.slow
 
-KNOWN = {17: "b560018db4af248f"}
+KNOWN = {18: "b560018db4af248f"}
 """By generation, the digest of what happens in the night below."""
 
 

@@ -1,6 +1,8 @@
 """An acceptance without objects covers those that its finding has in its own lab, and no later ones."""
 
 import shutil
+import sqlite3
+from contextlib import closing
 from functools import cache
 from pathlib import Path
 
@@ -82,3 +84,13 @@ def test_converted_lab_keeps_its_findings_accepted_for_their_objects(tmp_path: P
     Session.open(path).close()
     assert accepted_keys() == before != set()
     assert all(risk.objects for risk in last_saved_world(path).cluster.accepted_risks.risks)
+
+
+def test_lab_of_the_last_release_is_converted_too(tmp_path: Path) -> None:
+    path = tmp_path / "office.hvlab"
+    Lab(as_stored(with_old_backups(4))).save(path)
+    with closing(sqlite3.connect(path)) as connection, connection:
+        connection.execute("UPDATE lab SET value = '17' WHERE key = 'engine'")
+    Session.open(path).close()
+    (risk,) = last_saved_world(path).cluster.accepted_risks.risks
+    assert len(risk.objects) == 4
