@@ -30,6 +30,11 @@ from hvgui.requests.checks.storage.pool_checks import turn_problems
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 
 _SLOW_FROM_VMS = 50
+_MAX_DOUBTFUL_SHARE = 0.1
+_DOUBTFUL_SHARE_OF_REPAIR = 0.3
+"""A repair follows what the guests write, which depends on the hour. In the samples, it was off by up to this much."""
+_DOUBTFUL_SHARE_OF_SCALING = 0.5
+"""Of what a node's memory adds to a drain, or takes from it. Some of its VMs may be shut down instead of moved."""
 
 
 def is_worth_estimating(cluster: Cluster) -> bool:
@@ -52,6 +57,8 @@ def first_estimate(present: World, pause: Pause, *, choices: MaintenanceChoices)
     for node in choices.nodes:
         turns.append(_turn_like(tried.nodes[0], present, node, end_ns))
         end_ns = turns[-1].steps[-1].end_ns
+    if sum(_doubtful_ns(turn, tried.nodes[0]) for turn in turns) > _MAX_DOUBTFUL_SHARE * (end_ns - start_ns):
+        return None
     return SimulatedNight(present.seed, start_ns, end_ns, nodes=tuple(turns))
 
 
@@ -96,3 +103,15 @@ def _turn_like(typical: NodeNight, world: World, node: NodeId, start_ns: int) ->
         steps.append(StepSpan(span.step, start_ns, start_ns + length_ns))
         start_ns += length_ns
     return NodeNight(node, world.cluster.nodes[node].name, typical.result, tuple(steps))
+
+
+def _doubtful_ns(turn: NodeNight, typical: NodeNight) -> float:
+    """Return by how much a turn may be off."""
+    doubtful_ns = 0.0
+    for span, tried in zip(turn.steps, typical.steps, strict=True):
+        length_ns = span.end_ns - span.start_ns
+        if span.step is NightStep.REPAIR:
+            doubtful_ns += _DOUBTFUL_SHARE_OF_REPAIR * length_ns
+        elif span.step in (NightStep.DRAIN, NightStep.MOVE_BACK):
+            doubtful_ns += _DOUBTFUL_SHARE_OF_SCALING * abs(length_ns - (tried.end_ns - tried.start_ns))
+    return doubtful_ns
