@@ -3,6 +3,7 @@
 import subprocess
 from collections.abc import Sequence
 from datetime import time
+from pathlib import PureWindowsPath
 from typing import NamedTuple
 
 from hvgui.cluster.values.names import as_file_name
@@ -10,6 +11,8 @@ from hvgui.requests.core.powershell import quoted, steps
 
 _TIME_LIMIT_HOURS = 3
 """By default, a task that hangs is only ended after three days, and no other instance starts meanwhile."""
+_CREATOR_OWNER = "*S-1-3-0"
+"""The name of this group differs with the language of Windows."""
 
 
 class DailyTask(NamedTuple):
@@ -24,7 +27,7 @@ class DailyTask(NamedTuple):
     """The one that owns the files. Under `runas /netonly`, another one reads the cluster, and Windows hides which."""
     at: time
     addresses: str
-    recording_folder: str
+    recording: str
     is_elevated: bool = False
     """Whether the task gets an administrator's full rights: to read this computer, or because the test had them."""
 
@@ -39,10 +42,7 @@ def task_powershell(task: DailyTask) -> str:
     name = quoted(f"hvgui report {as_file_name(task.cluster)}")
     level = " -RunLevel Highest" if task.is_elevated else ""
     question = f"Enter the account that reads {task.cluster}: {task.account}, or the one that you gave runas /netonly."
-    grants = (
-        f"icacls.exe {quoted(task.addresses)} /grant ($account.UserName + ':R')",
-        f"icacls.exe {quoted(task.recording_folder)} /grant ($account.UserName + ':(OI)M')",
-    )
+    question += " Another account gets access to this cluster's recording and addresses."
     return steps(
         f"$action = New-ScheduledTaskAction {action}",
         f"$trigger = New-ScheduledTaskTrigger -Daily -At '{task.at:%H:%M}'",
@@ -52,8 +52,20 @@ def task_powershell(task: DailyTask) -> str:
         f"$settings = New-ScheduledTaskSettingsSet {settings} -ExecutionTimeLimit $limit",
         # A task without a stored password either has no network, or only runs while the user is signed in.
         f"$account = Get-Credential -Message {quoted(question)}",
-        f"if ($account -and $account.UserName -ne {quoted(task.account)}) {{ {'; '.join(grants)} }}",
+        f"if ($account -and $account.UserName -ne {quoted(task.account)}) {{ {'; '.join(_grants(task))} }}",
         "$password = $account.GetNetworkCredential().Password",
         f"Register-ScheduledTask -TaskName {name} -Action $action -Trigger $trigger -Settings $settings{level} "
         "-User $account.UserName -Password $password -Force",
+    )
+
+
+def _grants(task: DailyTask) -> tuple[str, ...]:
+    """The folder also has other clusters' recordings, so the account only gets rights there that no file inherits."""
+    folder = quoted(str(PureWindowsPath(task.recording).parent))
+    with_side_files = quoted(f"{task.recording}*")
+    return (
+        f"icacls.exe {quoted(task.addresses)} /grant ($account.UserName + ':R')",
+        f"icacls.exe {with_side_files} /grant ($account.UserName + ':M')",
+        # It may add files, such as locks and SQLite's journal, and change those that it has added.
+        f"icacls.exe {folder} /grant ($account.UserName + ':(RX,WD)') '{_CREATOR_OWNER}:(OI)(NP)(IO)M'",
     )

@@ -4,13 +4,15 @@ A recording has one writer, so the window can't add to one that `hvgui follow` h
 """
 
 import os
+import sys
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.exchange.files.permissions import Privacy
+from hvgui.exchange.files.permissions import Privacy, copy_permissions
 from hvgui.exchange.files.replacing import any_file
 from hvgui.exchange.recording.errors import RecordingError
 
@@ -53,8 +55,13 @@ def save_risks(recording: Path, cluster: str, risks: AcceptedRisks) -> None:
     """Replace the accepted risks. Raises RecordingError."""
     path = risks_path(recording)
     content = msgspec.json.format(msgspec.json.encode(_StoredRisks(cluster, risks)))
+    is_new = not os.path.lexists(path)
     try:
         write_files_atomically({path: content}, Privacy.PRIVATE, any_file)
     except OSError as error:
         reason = (error.strerror or str(error)).lower()
         raise RecordingError(f"Can't write {path}: {reason}. Check that you may write to its folder.") from None
+    if is_new and sys.platform == "win32":
+        # The daily task may have an account of its own, with access to the recording but not to all of its folder.
+        with suppress(OSError):
+            copy_permissions(recording, path)

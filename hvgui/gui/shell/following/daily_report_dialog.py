@@ -306,7 +306,7 @@ class DailyReportDialog(FormDialog):
             arguments.append("--only-news")
         at = time(*divmod(round(60 * self.hour.value) % (24 * 60), 60))
         needs_elevation = status.is_this_computer or bool(is_elevated())
-        files = str(self._path.absolute()), str(self._recording.absolute().parent)
+        files = str(self._path.absolute()), str(self._recording.absolute())
         account = _own_account()
         return DailyTask(self._recording.stem, program, arguments, command.folder, account, at, *files, needs_elevation)
 
