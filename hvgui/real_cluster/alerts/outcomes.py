@@ -1,11 +1,11 @@
 """Says what has become of the VMs of an outage that isn't over: that all run again, or which are down, and why."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names, plural
@@ -28,6 +28,26 @@ class Outage(NamedTuple):
     """None: a restart without a recording has lost it."""
     away: Sequence[str]
     """The nodes that aren't back."""
+    failed_ms: int
+    """When the last of the nodes or VMs failed."""
+
+
+def is_outcome_outdated(outage: Outage, nodes: Collection[Node], vms: Collection[VirtualMachine]) -> bool:
+    """Return whether a further failure has taken down VMs since the outcome was told."""
+    if outage.told.still_down is None or outage.account is None:
+        return False
+    waiting = {vm.name for vm in outage.account.vms if vm.recovery is VmRecovery.WAITING}
+    waiting.difference_update(outage.told.still_down)
+    present = {node.id for node in nodes if is_present(node)}
+    return any(vm.name in waiting and not (vm.is_running and vm.owner in present) for vm in vms)
+
+
+def vms_saved_for(outage: Outage, vms: Collection[VirtualMachine], saved_ms: Mapping[str, int]) -> tuple[str, ...]:
+    """Return the VMs of other nodes that were saved during the failover, and still are. `saved_ms` says when."""
+    told = outage.told
+    during = {name for name, time_ms in saved_ms.items() if told.began_ms <= time_ms <= outage.failed_ms + _PATIENCE_MS}
+    names = during.union(told.still_down or ()).difference(told.vms)
+    return tuple(vm.name for vm in vms if vm.name in names and vm.state is VmState.SAVED)
 
 
 def vms_still_down(outage: Outage, nodes: Collection[Node], vms: Collection[VirtualMachine]) -> tuple[str, ...]:
@@ -58,7 +78,7 @@ def is_outcome_due(outage: Outage, down: Collection[str], now_ms: int) -> bool:
         return False
     if not down:
         return bool(outage.away) and told.still_down != ()
-    return now_ms - told.began_ms >= _PATIENCE_MS and not set(down) <= set(told.still_down or ())
+    return now_ms - outage.failed_ms >= _PATIENCE_MS and not set(down) <= set(told.still_down or ())
 
 
 def outcome_message(outage: Outage, down: Sequence[str], summary: str, cluster: Cluster | None) -> Message:
@@ -69,9 +89,13 @@ def outcome_message(outage: Outage, down: Sequence[str], summary: str, cluster: 
         verb = plural(len(down), "is", "are")
         subject = f"{list_names(down)} {verb} still down"
         names = f"Still down: {list_names(down, _MAX_NAMED)}." if down[-1] not in subject else ""
-        return Message(
-            subject, tuple(filter(None, (names, *_reasons(cluster, down), summary, about_nodes))), Rating.BAD
-        )
+        reasons = [*_reasons(cluster, [name for name in down if name in outage.told.vms])]
+        if saved := [name for name in down if name not in outage.told.vms]:
+            reasons.append(
+                f"{list_names(saved, _MAX_NAMED)} {plural(len(saved), 'was', 'were')} saved during the failover. "
+                "The cluster does that to make room for VMs of a higher priority."
+            )
+        return Message(subject, tuple(filter(None, (names, *reasons, summary, about_nodes))), Rating.BAD)
     vms = outage.told.vms
     subject = plural(len(vms), f"{vms[0]} runs again", f"All {len(vms):,} VMs run again")
     names = f"VMs: {list_names(vms, _MAX_NAMED)}." if len(vms) > 1 else ""

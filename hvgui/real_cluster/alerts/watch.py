@@ -33,7 +33,14 @@ from hvgui.lab.attention.by_object import joined_sentence, look_of
 from hvgui.lab.attention.news import Ending, News, Present, news_for
 from hvgui.lab.attention.told import MINUTE_MS, OF_ALERTS, Told, ToldIncident, last_failure_ns
 from hvgui.lab.messages.frames import FollowingStatus
-from hvgui.real_cluster.alerts.outcomes import Outage, is_outcome_due, outcome_message, vms_still_down
+from hvgui.real_cluster.alerts.outcomes import (
+    Outage,
+    is_outcome_due,
+    is_outcome_outdated,
+    outcome_message,
+    vms_saved_for,
+    vms_still_down,
+)
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
 LOST_NS = 2 * MINUTE_NS
@@ -97,6 +104,8 @@ class AlertWatch:
         self._went_down_ns: dict[str, int] = {}
         self._nodes: Collection[Node] = ()
         self._vms: Collection[VirtualMachine] = ()
+        self._saved_ms: dict[str, int] = {}
+        """When a poll last saw that a VM had been saved, by its name."""
         self._looked_at: Cluster | None = None
         """The cluster of the last look at Health."""
         self._waiting: _Checked | None = None
@@ -118,6 +127,9 @@ class AlertWatch:
         self, nodes: Collection[Node], vms: Collection[VirtualMachine], status: FollowingStatus, now_ns: int
     ) -> None:
         """Take the state of the nodes and VMs, which the cluster has just reported."""
+        unsaved = {vm.name for vm in self._vms if vm.state is not VmState.SAVED}
+        just_saved = (vm.name for vm in vms if vm.state is VmState.SAVED and vm.name in unsaved)
+        self._saved_ms |= dict.fromkeys(just_saved, self._in_ms(now_ns))
         self._nodes = tuple(nodes)
         self._vms = tuple(vms)
         down = _down_among(nodes, vms)
@@ -150,12 +162,13 @@ class AlertWatch:
             remembers_from_ms=now_ms - DAY_MS,
             events=frozenset(alarms_by_key),
         )
+        told_nodes = {node for told in self.alerted.told.incidents if not told.is_over for node in told.nodes}
         news = self._ask(present)
         alerts = [*self._of_connection(news, status, now_ns)]
         new_alarms = (alarm for key, alarm in alarms_by_key.items() if key in news.events)
         alerts += (Alert(AlertTopic.ALARM, Message(one.subject, (one.text,), Rating.WARNING)) for one in new_alarms)
         if news.incidents:
-            alerts.append(self._of_outages([outages[told.key] for told in news.incidents]))
+            alerts.append(self._of_outages([outages[told.key] for told in news.incidents], told_nodes))
         alerts += (self._of_end(told, outages.get(told.key), now_ns) for told in news.ended_incidents)
         if self._waiting is not None and (news.ended_incidents or self._waiting.down - down):
             self._waiting = None  # Only the next look tells what is left of its findings.
@@ -228,8 +241,12 @@ class AlertWatch:
         keys = {told.key for told in self.alerted.told.incidents if not told.is_over}
         return [outage for outage in outages if outage.key in keys]
 
-    def _of_outages(self, outages: Sequence[IncidentAccount]) -> Alert:
+    def _of_outages(self, outages: Sequence[IncidentAccount], told_nodes: Collection[str]) -> Alert:
         subject = incident_title(outages[0]) if len(outages) == 1 else f"{len(outages):,} outages"
+        further = [node for node in outages[0].nodes if node not in told_nodes]
+        if len(outages) == 1 and 0 < len(further) < len(outages[0].nodes):
+            # The title names the first failure, which the reader knows.
+            subject = f"{list_names(further)} dropped out of the cluster too"
         lines = tuple(incident_sentence(outage, self._moment) for outage in outages)
         return Alert(AlertTopic.OUTAGES, Message(subject, lines, Rating.BAD), tuple(outage.key for outage in outages))
 
@@ -240,15 +257,20 @@ class AlertWatch:
             if told.is_over:
                 continue
             account = accounts.get(told.key)
-            outage = Outage(told, account, [node for node in told.nodes if node in (self._down or ())])
-            down = vms_still_down(outage, self._nodes, self._vms)
+            away = [node for node in told.nodes if node in (self._down or ())]
+            failed_ms = told.began_ms if account is None else self._in_ms(last_failure_ns(account))
+            outage = Outage(told, account, away, failed_ms)
+            saved = vms_saved_for(outage, self._vms, self._saved_ms)
+            if is_outcome_outdated(outage, self._nodes, self._vms):
+                incidents[row] = replace(told, still_down=None)
+                outage = outage._replace(told=incidents[row])
+            down = (*vms_still_down(outage, self._nodes, self._vms), *saved)
             if is_outcome_due(outage, down, now_ms):
                 incidents[row] = replace(told, still_down=down)
                 summary = f"{told.title} earlier." if account is None else incident_sentence(account, self._moment)
                 message = outcome_message(outage, down, summary, self._looked_at)
                 alerts.append(Alert(AlertTopic.OUTCOME, message, (told.key,)))
-        if alerts:
-            self.alerted = replace(self.alerted, told=replace(self.alerted.told, incidents=tuple(incidents)))
+        self.alerted = replace(self.alerted, told=replace(self.alerted.told, incidents=tuple(incidents)))
         return alerts
 
     def _of_end(self, told: ToldIncident, account: IncidentAccount | None, now_ns: int) -> Alert:

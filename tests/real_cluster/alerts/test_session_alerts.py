@@ -20,6 +20,7 @@ from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.vms.lifecycle import SaveVm
 from tests.harness.real_cluster.mornings import LoggedSource, few_vms
 from tests.harness.real_cluster.own_servers import HOST, WebServer
 
@@ -121,6 +122,23 @@ def test_vm_that_stays_down_is_told_once_with_the_reason_and_so_is_its_restart(f
     assert following.told_in(180, every=60) == []
     following.simulated.apply(SetOwners(bound.id, (), None))
     assert following.told_in(300, every=60) == ["All 2 VMs run again"]
+
+
+def test_second_node_gets_its_own_subject_and_outcome_with_the_vms_saved_for_it(following: Following) -> None:
+    record = few_vms()
+    first, second = (replace(vm, possible_owners=(vm.owner,)) for vm in record.vms[:2])
+    following.begin(replace(record, vms=(first, second, *record.vms[2:])))
+    following.told_in(30)
+    following.simulated.apply(CrashNode(first.owner))
+    assert following.told_in(660, every=60)[1:] == [f"{first.name} is still down"]
+    following.simulated.apply(CrashNode(second.owner))
+    assert following.told_in(120, every=30) == ["HV02 dropped out of the cluster too"]
+    bystander = next(vm for vm in following.simulated.world.cluster.vms.values() if vm.owner == 3)
+    following.simulated.apply(SaveVm(bystander.id))
+    assert following.told_in(600, every=60) == [f"{first.name}, {second.name} and {bystander.name} are still down"]
+    assert "saved during the failover" in following.web.posts[-1]["message"]
+    following.restart()
+    assert following.told_in(120, every=60) == []
 
 
 def test_connection_is_lost_after_two_minutes(following: Following) -> None:
