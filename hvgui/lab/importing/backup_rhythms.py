@@ -108,6 +108,7 @@ class _Calendar:
         has_whole_weekend = all(done[night_of_day[day]] for day in _WEEKEND)
         for day, weekday in enumerate(night_of_day):
             least_done = 2 if day in _WEEKEND and not has_whole_weekend else 1
-            if done[weekday] >= least_done and done[weekday] > skipped[weekday]:
+            # A job that runs on both days of the weekend keeps a day that it has failed as often as not.
+            if done[weekday] >= least_done and done[weekday] + has_whole_weekend > skipped[weekday]:
                 usual.add(weekday)
         return usual

@@ -52,6 +52,7 @@ CASES = {
     "a Saturday of a daily job": (job(EVERY_DAY, failed=[12]), at(13, 7), True),
     "a weekly job": (job((5,), failed=[19]), at(20, 7), True),
     "a failure doesn't become usual": (job(EVERY_DAY, failed=[8, 9, 15]), at(16, 7), True),
+    "nor does the first Sunday's": (job(EVERY_DAY, failed=[6, 13]), at(14, 7), True),
     "nor do three weeks": (job(EVERY_DAY, failed=[*range(7, 28), 29]), at(30, 7), True),
     "a late retry doesn't either": ([*job(EVERY_DAY, failed=[8, 15]), at(9, 10)], at(16, 7), True),
     "a full backup takes longer": (LATE_FRIDAYS, at(19, 7), False),
