@@ -47,7 +47,7 @@ from hvgui.exchange.reports.daily_report import body_lines, daily_html, for_prog
 from hvgui.lab.daily.mailing import Mailing
 from hvgui.lab.daily.morning import Morning, UnreadMorning, morning_of
 from hvgui.lab.daily.risks import LabRisks
-from hvgui.lab.daily.told import reported_path
+from hvgui.lab.daily.told import note_failed_report, reported_path
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.inventory_source import record_inventory
 from hvgui.real_cluster.following.one_reading import todays_reading
@@ -105,21 +105,23 @@ def run_report(options: argparse.Namespace) -> int:
         flush()
     except Exception as error:
         if cause := cause_of_stop(error):
-            _send_stop(entered_name(options), cause, recipients)
+            _send_stop(options, cause, recipients)
         raise
     return BAD_INPUT if mistakes_among(recipients) else code
 
 
 def _send_mistake(options: argparse.Namespace, mistake: BadInputError) -> None:
-    _send_stop(entered_name(options), cause_of_stop(mistake), read_recipients(options.notify))
+    _send_stop(options, cause_of_stop(mistake), read_recipients(options.notify))
 
 
-def _send_stop(cluster: str, cause: str, recipients: Sequence[Addressee]) -> None:
+def _send_stop(options: argparse.Namespace, cause: str, recipients: Sequence[Addressee]) -> None:
     """Nobody reads a scheduled task's errors, and with --only-news, silence means that all is well."""
     lines = (cause, "Until that is mended, a morning without a report doesn't mean that all is well.")
-    message = Message(f"{cluster}: The report has failed", lines, Rating.BAD)
+    message = Message(f"{entered_name(options)}: The report has failed", lines, Rating.BAD)
     for failure in deliver_to_all(recipients, lambda recipient: recipient.deliver(message), _retry_seconds()):
         print_error(failure)
+    if recipients and options.record is not None:
+        note_failed_report(kept_path(options, "reported"), {recipient.key for recipient in recipients})
 
 
 def _retry_seconds() -> Sequence[float]:

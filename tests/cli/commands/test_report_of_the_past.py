@@ -21,6 +21,7 @@ from hvgui.lab.health.recorded_changes import recorded_changes
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.health.risks import accept
 from hvgui.shipped import shipped_file
+from tests.harness.real_cluster.own_servers import HOST, WebServer
 
 pytestmark = pytest.mark.slow
 
@@ -116,6 +117,34 @@ def test_missed_backup_is_found_on_the_first_morning_and_accepted_only_for_its_v
     report = json.loads(timer.run(7, "--json")[1])
     assert [(line["rating"], line["is_new"]) for line in report["backups"]] == [("unknown", True)]
     assert "backup" not in str(report["gone"])
+
+
+def test_new_vm_that_no_job_backs_up_is_news_once(timer: Timer) -> None:
+    new, *others = timer.vms
+    new["LastSuccessfulBackupTime"] = None
+    timer.inventory["vms"].remove(new)
+    said = []
+    for day in range(2, 7):
+        if day == 5:
+            timer.inventory["vms"].append(new)
+        timer.back_up(day, others)
+        said.append(timer.run(day, "--only-news")[1])
+    assert [f"{new['Name']} has no backup" in text for text in said] == [False, False, False, True, False]
+
+
+def test_end_of_a_failed_report_is_news(timer: Timer, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("no_proxy", HOST)
+    addresses = timer.path.with_name("addresses.txt")
+    options = ("--only-news", "--notify", str(addresses))
+    with WebServer().running() as web:
+        addresses.write_text(web.address, "utf-8")
+        timer.run(2, *options)
+        timer.path.unlink()
+        assert main(["report", str(timer.path), "--record", str(timer.recording), *options]) == 2
+        timer.run(3, *options)
+    _, failed, mended = (post["title"] for post in web.posts)
+    assert "The report has failed" in failed
+    assert "It can be read again" in mended
 
 
 def test_rise_of_two_days_gives_the_days_to_health_capacity_and_the_report(timer: Timer) -> None:
